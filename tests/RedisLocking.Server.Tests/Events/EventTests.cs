@@ -30,6 +30,8 @@ public sealed class EventTests(RedisServerFixture redis)
         await service.Http.PostAsync("/v1/locks/order:1");
         var second = service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:1"))["waiters"] == "1", "the second request waits");
+
+        // A handoff is reported only if the caller's wait took some time.
         time.Advance(TimeSpan.FromMilliseconds(10));
         await service.Http.DeleteAsync(first.Lease);
         await second;
@@ -42,7 +44,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(
             () =>
             {
-                time.Advance(TimeSpan.FromMilliseconds(250));
+                time.Advance(TimeSpan.FromMilliseconds(50));
                 return reported.IsCompleted;
             },
             "a poll has detected the expiration");
