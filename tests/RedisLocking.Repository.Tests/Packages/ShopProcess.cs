@@ -35,7 +35,7 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until the program accepts a payment. It returns 503 until it's connected. The duplicate request warms up the 409 response.</summary>
+    /// <summary>Waits until the program accepts a payment. It returns 503 until it's connected. The concurrent request warms up the 409 response.</summary>
     public Task WarmUpAsync(int order) => Eventually.BecomesTrueAsync(
         async () => await Task.WhenAll(PayAsync(order), PayAsync(order)) is [HttpStatusCode.OK, _] or [_, HttpStatusCode.OK],
         "the application has accepted a payment",

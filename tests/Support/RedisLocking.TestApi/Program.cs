@@ -5,7 +5,9 @@ using StackExchange.Redis;
 // Hosts locked endpoints, so that a test can run multiple application instances.
 //   dotnet RedisLocking.TestApi.dll HOST:PORT [unlocked]
 // With "unlocked", UseLocking isn't called. The program prints its address after startup, and exits when its standard input is closed.
-var redis = await ConnectionMultiplexer.ConnectAsync($"{args[0]},connectTimeout=60000,asyncTimeout=60000"); // Both can be slow on a busy machine.
+
+// Connections and replies can be slow on a busy machine.
+var redis = await ConnectionMultiplexer.ConnectAsync($"{args[0]},connectTimeout=60000,asyncTimeout=60000");
 await Task.Yield(); // Client version 1.2 runs continuations on its reader thread, which reading the console would block forever.
 var builder = WebApplication.CreateBuilder();
 builder.Logging.ClearProviders();

@@ -19,7 +19,7 @@ internal static class MainJob
     {
         var start = new ProcessStartInfo(Dotnet, [AssemblyPath, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
 
-        // The sample's servers inherit this variable. On a busy machine, their first lock operations can exceed the default deadline.
+        // The sample's web servers inherit this variable. On a busy machine, their first lock operations can exceed the default deadline.
         start.Environment["RedisLocking__OperationDeadline"] = $"{TestTimeouts.ServerCall:c}";
         if (pathVariable is not null)
             start.Environment["PATH"] = pathVariable;

@@ -52,7 +52,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
 
     private async Task<(HttpStatusCode Paused, HttpStatusCode Other)> RegisterOnBothAsync(bool useFence)
     {
-        // Only the first instance waits between its check and its write. The lock's TTL is much shorter than that delay.
+        // Only the first instance waits between its check and its write. Its TTL is much shorter than that delay.
         var name = $"{_schema}-a";
         await using var a = await StartAsync(useFence, name, thinkTime: "00:00:05", ttl: "00:00:01");
 
