@@ -12,9 +12,9 @@ COPY . .
 # Another version of the Redis client than the repository's default.
 ARG STACKEXCHANGE_REDIS_VERSION=
 # The code is compiled ahead of time for the machine that the image is built for (ReadyToRun): it starts faster, and its first
-# requests are not its slowest.
+# requests are not its slowest. The analyzers run in the solution's build, and don't affect the output.
 RUN dotnet publish src/RedisLocking.Server --configuration Release --output /application --use-current-runtime \
-      --no-self-contained -p:UseAppHost=false -p:PublishReadyToRun=true \
+      --no-self-contained -p:UseAppHost=false -p:PublishReadyToRun=true -p:RunAnalyzers=false \
       ${STACKEXCHANGE_REDIS_VERSION:+-p:StackExchangeRedisVersion=$STACKEXCHANGE_REDIS_VERSION}
 
 FROM ${RUNTIME_IMAGE}
