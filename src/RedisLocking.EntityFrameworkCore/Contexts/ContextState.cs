@@ -49,7 +49,7 @@ internal sealed class ContextState
         _hasFencingTransactionManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
         var interceptors = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
         Fence = _hasFencingTransactionManager && _options!.GuardOwnTransactions
-            ? new ContextFence(_connection, _options.IdleLimit, context.GetService<ConnectionOpenTracker>(), [.. interceptors])
+            ? new ContextFence(_connection, _options, context.GetService<ConnectionOpenTracker>(), [.. interceptors])
             : null;
     }
 

@@ -145,4 +145,10 @@ internal static partial class FencingLog
         + "set RemoveOldRows to false and call AddFencingCleanup with a step that cleans each of them",
         EventName = "CleanupNeedsRequest")]
     public static partial void CleanupSkippedWithoutDatabase(ILogger logger, string context, Exception failure);
+
+    [LoggerMessage(129, LogLevel.Warning,
+        "{Request} writes with {Context}, but RecordTokenOnAcquire had no effect, because the request has no service scope. Its reads through other "
+        + "contexts and connections aren't protected. Send the request from a scope of the container that registers the context, or pass that "
+        + "scope to IMessageLocks.RunAsync")]
+    public static partial void TokenNotRecordedOnAcquire(ILogger logger, string request, string context);
 }

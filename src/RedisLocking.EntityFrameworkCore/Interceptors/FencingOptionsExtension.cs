@@ -34,6 +34,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         {
             IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
+            RecordTokenOnAcquire = added.RecordTokenOnAcquire || previous is { Settings.RecordTokenOnAcquire: true },
             IsFromAddFence = added.IsFromAddFence || previous is { Settings.IsFromAddFence: true },
 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.

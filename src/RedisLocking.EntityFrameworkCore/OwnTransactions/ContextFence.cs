@@ -36,13 +36,13 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </para>
 /// </remarks>
 /// <param name="connection">The connection of the context.</param>
-/// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
+/// <param name="options">The fencing options of the context.</param>
 /// <param name="openTracker">Tracks whether EF Core or the application opens the connection.</param>
 /// <param name="interceptors">The application's interceptors, which can send SQL that bypasses EF Core.</param>
 internal sealed partial class ContextFence(
-    IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpenTracker openTracker, IInterceptor[] interceptors)
+    IRelationalConnection connection, DbContextFencingOptions options, ConnectionOpenTracker openTracker, IInterceptor[] interceptors)
 {
-    private readonly FenceChecker _checker = new(connection, idleLimit, new FenceWarnings(connection.Context))
+    private readonly FenceChecker _checker = new(connection, options.IdleLimit, new FenceWarnings(connection.Context, options))
     {
         HasInterceptors = Array.Exists(interceptors, static interceptor => interceptor is IDbCommandInterceptor or IDbTransactionInterceptor),
     };

@@ -13,7 +13,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// Fencing <em>records</em> a lock's fencing token by writing it to the fence table, so that previous lock holders can no longer commit. SQL is
 /// <em>unguarded</em> if its writes can be committed outside of the transaction that checks the token.
 /// </remarks>
-internal sealed class FenceWarnings(DbContext context)
+internal sealed class FenceWarnings(DbContext context, DbContextFencingOptions options)
 {
     // SQLSTATE values.
     private const string InsufficientPrivilege = "42501";
@@ -77,6 +77,12 @@ internal sealed class FenceWarnings(DbContext context)
     {
         var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
         unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
+        if (!options.RecordTokenOnAcquire)
+            return;
+
+        // The option uses the contexts of the request's service scope. A request has no Transactions if that scope is unknown.
+        var withoutScope = locks.FirstOrDefault(held => held.Request.Transactions is null);
+        withoutScope?.Request.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
     }
 
     /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>

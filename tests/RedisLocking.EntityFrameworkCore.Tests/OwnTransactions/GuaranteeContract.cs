@@ -127,6 +127,38 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         Log.Lines.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(true, false, 1)]
+    [InlineData(true, true, 0)]
+    [InlineData(false, false, 0)]
+    public async Task Write_logs_one_warning_if_RecordTokenOnAcquire_has_no_service_scope(bool recordsOnAcquire, bool hasScope, int expectedWarnings)
+    {
+        StartModules(recordsOnAcquire);
+        var messageLocks = Scope.GetRequiredService<IMessageLocks>();
+
+        await SellAsync();
+        await SellAsync();
+
+        await StockShouldBeAsync(98);
+        Log.CountEvent(LogEventIds.TokenNotRecordedOnAcquire).ShouldBe(expectedWarnings);
+
+        Task SellAsync()
+        {
+            Db.ChangeTracker.Clear();
+            return hasScope ? RunLockedAsync(() => BuyAsync(Db)) : messageLocks.RunAsync(new Sell(Id), _ => BuyAsync(Db));
+        }
+    }
+
+    [Fact]
+    public async Task Message_without_a_service_scope_logs_no_RecordTokenOnAcquire_warning_if_it_only_reads()
+    {
+        StartModules(recordsOnAcquire: true);
+
+        await Scope.GetRequiredService<IMessageLocks>().RunAsync(new Sell(Id), cancellationToken => Db.Products.CountAsync(cancellationToken));
+
+        Log.Lines.ShouldBeEmpty();
+    }
+
     [Fact]
     public async Task Two_modules_in_one_fenced_transaction_store_nothing_if_the_holder_is_paused_between_their_saves()
     {

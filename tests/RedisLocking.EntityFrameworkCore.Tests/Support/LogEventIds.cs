@@ -21,4 +21,5 @@ internal static class LogEventIds
     public const int ConstructorWithoutOptions = 125;
     public const int TransientContext = 126;
     public const int MissingFenceTable = 127;
+    public const int TokenNotRecordedOnAcquire = 129;
 }
