@@ -55,9 +55,13 @@ internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBacken
                 await WaitUntilQueuedAsync(holder, waiting, cancellationToken).ConfigureAwait(false);
 
                 var releasedAt = clock.GetTimestamp();
-                await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
+                var wasHeld = await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
                 held = await waiting.ConfigureAwait(false);
                 (holder, waiter) = (waiter, holder);
+
+                // Throw only after the waiter has become the holder, so that its lease is released.
+                if (!wasHeld)
+                    throw CreateLostException();
                 return clock.GetElapsedTime(releasedAt);
             }).ConfigureAwait(false);
         }

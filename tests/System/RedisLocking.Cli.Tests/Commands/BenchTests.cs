@@ -47,6 +47,24 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
     }
 
     [Fact]
+    public async Task Bench_reports_a_lost_lock_instead_of_measuring_a_handoff()
+    {
+        // Each waiter acquires the lock without queuing, because the holder's lease is no longer valid.
+        await using var service = new ScriptedService(request => request.Method switch
+        {
+            "POST" => CreateAcquiredResponse(request.Path),
+            "GET" => ScriptedService.Problem(404, "not-found"),
+            "DELETE" => ScriptedService.Problem(410, "lease-gone"),
+            _ => ScriptedService.Acquired,
+        });
+        await using var bench = Redislock.StartWith([], "bench", "--for", "200ms", "--server", service.Address);
+
+        var result = await bench.WaitForExitAsync();
+
+        result.ExitCode.ShouldBe(ExitStatus.Lost, result.Error);
+    }
+
+    [Fact]
     public async Task Bench_text_output_recommends_a_TTL() =>
         (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: thirty slow round trips fit into it");
 
