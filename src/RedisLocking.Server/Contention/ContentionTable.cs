@@ -4,7 +4,7 @@ namespace RedisLocking.Server.Contention;
 
 /// <summary>
 /// Records how long requests waited for each lock, across all service instances. The statistics cover the current five-minute period and the previous one,
-/// so usually the last five to ten minutes. A new period starts only when the table is accessed, so that range can differ after an idle time.
+/// which are the last five to ten minutes unless this instance started more recently.
 /// </summary>
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
@@ -80,14 +80,16 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     /// <summary>Starts a new period if the current one has elapsed. The current period becomes the previous one, unless it's too old to report.</summary>
     private void Rotate_NeedsGate()
     {
-        var now = time.GetUtcNow();
-        if (now - _currentStart < Period)
+        var elapsedPeriods = (long)((time.GetUtcNow() - _currentStart) / Period);
+        if (elapsedPeriods < 1)
             return;
-        var isCurrentStale = now - _currentStart >= 2 * Period;
-        _previous = isCurrentStale ? [] : _current;
-        _previousStart = isCurrentStale ? now : _currentStart;
+
+        _previous = elapsedPeriods == 1 ? _current : [];
         _current = new(StringComparer.Ordinal);
-        _currentStart = now;
+
+        // Advance by whole periods, so that their length doesn't depend on when the table is accessed.
+        _currentStart += elapsedPeriods * Period;
+        _previousStart = _currentStart - Period;
     }
 
     private sealed class Counts
