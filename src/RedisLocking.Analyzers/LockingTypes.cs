@@ -60,8 +60,11 @@ internal sealed class LockingTypes
     {
         var methods = locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value;
         var locksAllMethods = methods is not { Kind: TypedConstantKind.Array, IsNull: false };
-        return locksAllMethods || methods.Values.Any(method => method.Value is string name && name.ToUpperInvariant() is "GET" or "HEAD");
+        return locksAllMethods || methods.Values.Any(method => IsGetOrHead(method.Value));
     }
+
+    /// <summary>Determines whether a constant is the name of the GET or HEAD method.</summary>
+    public static bool IsGetOrHead(object? constant) => constant is string name && name.ToUpperInvariant() is "GET" or "HEAD";
 
     public bool IsLease(ITypeSymbol? type) =>
         type is not null && (AreSame(type, _lease) || type.AllInterfaces.Any(implemented => AreSame(implemented, _lease)));

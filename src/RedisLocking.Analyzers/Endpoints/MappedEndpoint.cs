@@ -24,14 +24,14 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     }
 
     /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
-    public (Location Location, IReadOnlyList<TemplateLiteral> Templates)? FindLock(CancellationToken cancellationToken)
+    public (Location Location, IReadOnlyList<TemplateLiteral> Templates, bool AppliesToGet)? FindLock(CancellationToken cancellationToken)
     {
         var convention = FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method));
         if (convention is not null)
         {
             if (!types.IsRequireLock(convention.TargetMethod))
                 return null;
-            return (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)]);
+            return (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)], AppliesToGet(convention));
         }
 
         if (types.FindLockedAttribute(Handler) is not { } locked)
@@ -44,7 +44,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         var handler = GetHandlerSyntax();
         var attribute = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken);
         var reportedNode = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
-        return (reportedNode.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)]);
+        return (reportedNode.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)], LockingTypes.AppliesToGet(locked));
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
@@ -92,6 +92,16 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         FindArgument(convention, "locked") is IObjectCreationOperation creation && types.IsLocked(creation.Type)
             ? TemplateLiteral.FindAll(creation.Arguments)
             : TemplateLiteral.FindAll(convention.Arguments);
+
+    // Examines the initializer in RequireLock(new LockedAttribute(…) { Methods = […] }). Without Methods, all HTTP methods acquire the lock.
+    private static bool AppliesToGet(IInvocationOperation convention)
+    {
+        var creation = FindArgument(convention, "locked") as IObjectCreationOperation;
+        var methods = creation?.Initializer?.Initializers
+            .OfType<ISimpleAssignmentOperation>()
+            .FirstOrDefault(assignment => assignment.Target is IPropertyReferenceOperation { Property.Name: "Methods" });
+        return methods is null || methods.Value.Descendants().Any(method => LockingTypes.IsGetOrHead(method.ConstantValue.Value));
+    }
 
     // Follows a route builder back to the WebApplication, through groups, chained conventions and local variables. For example, the prefix of
     // app.MapGroup("/orders").RequireAuthorization() is "/orders". Returns null if the builder has any other origin.

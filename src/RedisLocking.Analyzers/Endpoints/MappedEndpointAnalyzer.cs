@@ -31,7 +31,7 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
 
         var endpoint = new MappedEndpoint(call, types, endpoints);
         var locked = endpoint.FindLock(context.CancellationToken);
-        if (locked is not null && endpoint.MapMethodName == "MapGet")
+        if (locked is { AppliesToGet: true } && endpoint.MapMethodName == "MapGet")
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Location, "This endpoint", Rules.DisableLockingAdvice));
 
         var lockTemplates = locked?.Templates ?? [];

@@ -98,6 +98,8 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapGet("/orders/{id}", [{|RL0006:Locked("order:{id}")|}] (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).WithName("x").{|RL0006:RequireLock|}("order:{id}");""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).DisableLocking().{|RL0006:RequireLock|}("order:{id}");""")]
+    [InlineData("""app.MapGet("/orders/{id}", [{|RL0006:Locked("order:{id}", Methods = ["get", "POST"])|}] (string id) => id);""")]
+    [InlineData("""app.MapGet("/orders/{id}", (string id) => id).{|RL0006:RequireLock|}(new LockedAttribute("order:{id}") { Methods = ["GET"] });""")]
     public Task GET_endpoint_with_a_lock_is_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
@@ -105,6 +107,8 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapGet("/orders/{id}", [Locked("order:{id}")] (string id) => id).DisableLocking();""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock("order:{id}").DisableLocking();""")]
     [InlineData("""app.MapMethods("/orders/{id}", ["POST"], (string id) => id).RequireLock("order:{id}");""")]
+    [InlineData("""app.MapGet("/orders/{id}", [Locked("order:{id}", Methods = ["POST"])] (string id) => id);""")]
+    [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock(new LockedAttribute("order:{id}") { Methods = ["POST"] });""")]
     public Task GET_endpoint_without_a_lock_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
