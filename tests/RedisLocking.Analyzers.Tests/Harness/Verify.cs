@@ -41,11 +41,25 @@ internal static class Verify
         Describe(diagnostic, marked.Text).ShouldBe(marked.Expected.ShouldHaveSingleItem());
 
         var action = (await GetActionsAsync(project, diagnostic)).ShouldHaveSingleItem();
-        var operation = (await action.GetOperationsAsync(CancellationToken.None)).OfType<ApplyChangesOperation>().ShouldHaveSingleItem();
-        var changed = operation.ChangedSolution.GetProject(project.Id)!;
-        var document = changed.Documents.Single(document => document.Name == "Application.cs");
-        (await document.GetTextAsync()).ToString().ShouldBe(expected.ReplaceLineEndings("\n"));
-        (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(remaining => remaining.Id == diagnostic.Id);
+        await ApplyAndVerifyAsync(project, action, diagnostic.Id, expected);
+    }
+
+    /// <summary>Asserts that fixing all diagnostics in the document resolves them and produces the expected code. They must belong to one rule.</summary>
+    public static async Task FixAllAsync(string source, string expected)
+    {
+        using var workspace = new AdhocWorkspace();
+        var project = AnalyzedCode.CreateProject(workspace, source);
+        var diagnostics = await AnalyzedCode.FindAsync(project);
+        var ruleId = diagnostics.Select(diagnostic => diagnostic.Id).Distinct().ShouldHaveSingleItem();
+        var fix = Fixes.Single(fix => fix.FixableDiagnosticIds.Contains(ruleId));
+        var equivalenceKey = (await GetActionsAsync(project, diagnostics[0])).ShouldHaveSingleItem().EquivalenceKey;
+        var document = project.GetDocument(diagnostics[0].Location.SourceTree)!;
+        var context = new FixAllContext(
+            document, fix, FixAllScope.Document, equivalenceKey, [ruleId], new FixedDiagnosticProvider(diagnostics), CancellationToken.None);
+
+        var action = await fix.GetFixAllProvider()!.GetFixAsync(context);
+
+        await ApplyAndVerifyAsync(project, action.ShouldNotBeNull(), ruleId, expected);
     }
 
     /// <summary>Asserts that the marked diagnostic is reported, and that no code fix is offered for it.</summary>
@@ -57,6 +71,15 @@ internal static class Verify
         var diagnostic = (await AnalyzedCode.FindAsync(project)).ShouldHaveSingleItem();
         Describe(diagnostic, marked.Text).ShouldBe(marked.Expected.ShouldHaveSingleItem());
         (await GetActionsAsync(project, diagnostic)).ShouldBeEmpty();
+    }
+
+    private static async Task ApplyAndVerifyAsync(Project project, CodeAction action, string ruleId, string expected)
+    {
+        var operation = (await action.GetOperationsAsync(CancellationToken.None)).OfType<ApplyChangesOperation>().ShouldHaveSingleItem();
+        var changed = operation.ChangedSolution.GetProject(project.Id)!;
+        var document = changed.Documents.Single(document => document.Name == "Application.cs");
+        (await document.GetTextAsync()).ToString().ShouldBe(expected.ReplaceLineEndings("\n"));
+        (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(remaining => remaining.Id == ruleId);
     }
 
     private static async Task<IReadOnlyList<CodeAction>> GetActionsAsync(Project project, Diagnostic diagnostic)
@@ -72,5 +95,18 @@ internal static class Verify
     {
         var span = diagnostic.Location.SourceSpan;
         return MarkedCode.Describe(diagnostic.Id, span.Start, text.Substring(span.Start, span.Length));
+    }
+
+    /// <summary>Provides the same diagnostics for every document and project.</summary>
+    private sealed class FixedDiagnosticProvider(IEnumerable<Diagnostic> diagnostics) : FixAllContext.DiagnosticProvider
+    {
+        public override Task<IEnumerable<Diagnostic>> GetDocumentDiagnosticsAsync(Document document, CancellationToken cancellationToken) =>
+            Task.FromResult(diagnostics);
+
+        public override Task<IEnumerable<Diagnostic>> GetProjectDiagnosticsAsync(Project project, CancellationToken cancellationToken) =>
+            Task.FromResult(diagnostics);
+
+        public override Task<IEnumerable<Diagnostic>> GetAllDiagnosticsAsync(Project project, CancellationToken cancellationToken) =>
+            Task.FromResult(diagnostics);
     }
 }

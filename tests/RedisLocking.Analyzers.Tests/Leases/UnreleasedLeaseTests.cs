@@ -121,8 +121,16 @@ public sealed class UnreleasedLeaseTests
     [InlineData(
         "var lease = 1;\nawait {|RL0003:one.AcquireAsync(wait, ct)|};\nawait DoAsync(lease);",
         "var lease = 1;\nawait using var lease2 = await one.AcquireAsync(wait, ct);\nawait DoAsync(lease);")]
+    [InlineData(
+        "await {|RL0003:one.AcquireAsync(wait, ct)|};\nforeach (var lease in new[] { 1 }) await DoAsync(lease);",
+        "await using var lease2 = await one.AcquireAsync(wait, ct);\nforeach (var lease in new[] { 1 }) await DoAsync(lease);")]
     public Task Code_fix_declares_the_lease_with_await_using(string statements, string expected) =>
         Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
+
+    [Fact]
+    public Task Fix_all_gives_each_discarded_lease_a_different_name() => Verify.FixAllAsync(
+        Method.With("await one.AcquireAsync(wait, ct);\nawait one.AcquireAsync(wait, ct);"),
+        Method.With("await using var lease = await one.AcquireAsync(wait, ct);\nawait using var lease2 = await one.AcquireAsync(wait, ct);"));
 
     [Theory]
     [InlineData("if (wait > TimeSpan.Zero) await {|RL0003:one.AcquireAsync(wait, ct)|};")]
