@@ -22,7 +22,7 @@ public sealed class DbContextFencingOptions
     /// <value>Requires <see cref="GuardOwnTransactions"/>.</value>
     /// <remarks>
     /// Every locked request then writes to the database through the context of its scope, even if its handler doesn't use the database. The
-    /// tenant of the context must be known before the lock is acquired.
+    /// tenant of the context must be known before the lock is acquired, and a message must be sent from a service scope.
     /// </remarks>
     public bool RecordTokenOnAcquire { get; set; }
 
@@ -54,6 +54,9 @@ public sealed class DbContextFencingOptions
 
     /// <summary>Gets a value indicating whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
     internal bool IsFromAddFence { get; init; }
+
+    /// <summary>Gets a value indicating whether any context of the application has <see cref="RecordTokenOnAcquire"/>.</summary>
+    internal bool AnyContextRecordsTokenOnAcquire { get; init; }
 
     /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
     internal GuardUsage? GuardUsage { get; set; }

@@ -54,7 +54,11 @@ public static class DbContextFencingServiceCollectionExtensions
         services.AddSingleton(registration).AddSingleton<FencingRegistration>(registration);
         services.TryAddSingleton(new FencedDatabase());
         services.TryAddSingleton<StartupChecks>();
-        services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
+        services.ConfigureDbContext<TContext>((scope, context) =>
+        {
+            var anyContextRecordsTokenOnAcquire = scope.GetServices<GuardedContextType>().Any(static type => type.RecordsTokenOnAcquire);
+            FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope), anyContextRecordsTokenOnAcquire);
+        });
         if (options.GuardOwnTransactions)
             AddAutomaticFence<TContext>(services, options);
 

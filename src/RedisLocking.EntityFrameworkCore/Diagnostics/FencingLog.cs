@@ -147,8 +147,8 @@ internal static partial class FencingLog
     public static partial void CleanupSkippedWithoutDatabase(ILogger logger, string context, Exception failure);
 
     [LoggerMessage(129, LogLevel.Warning,
-        "{Request} writes with {Context}, but RecordTokenOnAcquire had no effect, because the request has no service scope. Its reads through other "
-        + "contexts and connections aren't protected. Send the request from a scope of the container that registers the context, or pass that "
-        + "scope to IMessageLocks.RunAsync")]
+        "{Request} writes with {Context}, but RecordTokenOnAcquire had no effect, because it was sent without a service scope. Its reads through "
+        + "other contexts and connections aren't protected. Send it from a scope of the container that registers the context, or pass that scope "
+        + "to IMessageLocks.RunAsync")]
     public static partial void TokenNotRecordedOnAcquire(ILogger logger, string request, string context);
 }

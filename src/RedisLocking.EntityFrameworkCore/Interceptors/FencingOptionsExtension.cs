@@ -27,15 +27,16 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     private bool IsDisabled { get; set; }
 
     /// <summary>Adds the extension to the options. The settings are merged with those of a previous call.</summary>
-    public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool allowsUnsupportedProvider = false)
+    public static void AddTo(
+        DbContextOptionsBuilder options, DbContextFencingOptions added, bool allowsUnsupportedProvider = false, bool anyContextRecordsTokenOnAcquire = false)
     {
         var previous = options.Options.FindExtension<FencingOptionsExtension>();
         var settings = new DbContextFencingOptions
         {
             IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
-            RecordTokenOnAcquire = added.RecordTokenOnAcquire || previous is { Settings.RecordTokenOnAcquire: true },
             IsFromAddFence = added.IsFromAddFence || previous is { Settings.IsFromAddFence: true },
+            AnyContextRecordsTokenOnAcquire = anyContextRecordsTokenOnAcquire || previous is { Settings.AnyContextRecordsTokenOnAcquire: true },
 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Sql;
@@ -73,16 +74,13 @@ internal sealed class FenceWarnings(DbContext context, DbContextFencingOptions o
     }
 
     /// <summary>Reports a write that has passed its check, but might depend on a read from before the token was recorded.</summary>
+    /// <remarks>Either the fence has seen such a read, or <c>RecordTokenOnAcquire</c> couldn't protect the reads that the fence doesn't see.</remarks>
     public void OnWriteChecked(IEnumerable<HeldLock> locks)
     {
         var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
         unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
-        if (!options.RecordTokenOnAcquire)
-            return;
-
-        // The option uses the contexts of the request's service scope. A request has no Transactions if that scope is unknown.
-        var withoutScope = locks.FirstOrDefault(held => held.Request.Transactions is null);
-        withoutScope?.Request.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
+        if (options.AnyContextRecordsTokenOnAcquire)
+            RunningRequest.Find(HasAcquiredLockWithoutScope)?.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
     }
 
     /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>
@@ -108,6 +106,10 @@ internal sealed class FenceWarnings(DbContext context, DbContextFencingOptions o
         if (effect is SqlEffect.RawQuery or SqlEffect.RawWrite)
             held.Request.WarnOnce(FencingLog.SqlWithoutFenceTable, ContextName);
     }
+
+    // A request has no Transactions if its service scope is unknown. A shared lease was acquired by an enclosing request, which is examined separately.
+    private static bool HasAcquiredLockWithoutScope(RunningRequest request) =>
+        request is { Transactions: null, Lease: { } lease } && !lease.IsShared() && HeldLock.From(request).Any();
 
     private static bool HasCommittedInOtherTransaction(HeldLock held, GuardedTransaction? current) =>
         held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != current;

@@ -134,19 +134,36 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     public async Task Write_logs_one_warning_if_RecordTokenOnAcquire_has_no_service_scope(bool recordsOnAcquire, bool hasScope, int expectedWarnings)
     {
         StartModules(recordsOnAcquire);
-        var messageLocks = Scope.GetRequiredService<IMessageLocks>();
 
-        await SellAsync();
-        await SellAsync();
+        await SendAsync(new Sell(Id), hasScope, () => BuyInBulkAsync(Db));
+        await SendAsync(new Sell(Id), hasScope, () => BuyInBulkAsync(Db));
 
         await StockShouldBeAsync(98);
         Log.CountEvent(LogEventIds.TokenNotRecordedOnAcquire).ShouldBe(expectedWarnings);
+        Log.Lines.Count.ShouldBe(expectedWarnings);
+    }
 
-        Task SellAsync()
-        {
-            Db.ChangeTracker.Clear();
-            return hasScope ? RunLockedAsync(() => BuyAsync(Db)) : messageLocks.RunAsync(new Sell(Id), _ => BuyAsync(Db));
-        }
+    [Fact]
+    public async Task Write_without_a_service_scope_logs_a_warning_if_another_context_has_RecordTokenOnAcquire()
+    {
+        StartModules(recordsOnAcquire: true);
+
+        await SendAsync(new Sell(Id), hasScope: false, () => Module.Add(new Product { Id = OtherProductId }).Context.SaveChangesAsync());
+
+        Log.CountEvent(LogEventIds.TokenNotRecordedOnAcquire).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false, true, 1)]
+    [InlineData(true, false, 0)]
+    public async Task RecordTokenOnAcquire_warning_depends_on_the_message_that_acquired_a_shared_lock(bool outerHasScope, bool innerHasScope, int expected)
+    {
+        StartModules(recordsOnAcquire: true);
+
+        await SendAsync(new Sell(Id), outerHasScope, () => SendAsync(new SellUnderHeldLock(Id), innerHasScope, () => BuyAsync(Db)));
+
+        await StockShouldBeAsync(99);
+        Log.CountEvent(LogEventIds.TokenNotRecordedOnAcquire).ShouldBe(expected);
     }
 
     [Fact]
@@ -154,7 +171,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire: true);
 
-        await Scope.GetRequiredService<IMessageLocks>().RunAsync(new Sell(Id), cancellationToken => Db.Products.CountAsync(cancellationToken));
+        await SendAsync(new Sell(Id), hasScope: false, () => Db.Products.CountAsync());
 
         Log.Lines.ShouldBeEmpty();
     }
@@ -240,6 +257,9 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         Scope = CreateScope(services);
     }
 
+    private Task SendAsync(object message, bool hasScope, Func<Task> handler) =>
+        hasScope ? RunLockedAsync(handler, message) : Scope.GetRequiredService<IMessageLocks>().RunAsync(message, _ => handler());
+
     private async Task<int> ReadStockAsync(string readKind)
     {
         if (readKind == "connection")
@@ -257,6 +277,9 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         await connection.CloseAsync();
         return Convert.ToInt32(stock);
     }
+
+    [Locked("product:{Id}", ShareHeld = true)]
+    private sealed record SellUnderHeldLock(int Id);
 }
 
 [Tier.Unit]
