@@ -100,7 +100,14 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         var methods = creation?.Initializer?.Initializers
             .OfType<ISimpleAssignmentOperation>()
             .FirstOrDefault(assignment => assignment.Target is IPropertyReferenceOperation { Property.Name: "Methods" });
-        return methods is null || methods.Value.Descendants().Any(method => LockingTypes.IsGetOrHead(method.ConstantValue.Value));
+        return methods is null || ArrayElements.From(methods.Value).Any(MightBeGetOrHead);
+    }
+
+    // The fields of HttpMethods aren't constants, but each has the name of its HTTP method.
+    private static bool MightBeGetOrHead(IOperation method)
+    {
+        var name = method is IFieldReferenceOperation { Field: { ContainingType.Name: "HttpMethods" } field } ? field.Name : method.ConstantValue.Value;
+        return name is null || LockingTypes.IsGetOrHead(name);
     }
 
     // Follows a route builder back to the WebApplication, through groups, chained conventions and local variables. For example, the prefix of

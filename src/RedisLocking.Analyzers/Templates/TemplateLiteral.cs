@@ -15,7 +15,7 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
     public static IEnumerable<TemplateLiteral> FindAll(ImmutableArray<IArgumentOperation> arguments) =>
         arguments
             .Where(argument => argument.Parameter is { Name: "templates" or "template" or "text" })
-            .SelectMany(argument => GetElements(argument.Value))
+            .SelectMany(argument => ArrayElements.From(argument.Value))
             .Where(value => value.ConstantValue is { HasValue: true, Value: string })
             .Select(value => new TemplateLiteral((string)value.ConstantValue.Value!, value.Syntax.GetLocation()));
 
@@ -68,12 +68,4 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
         var location = value is not null && value.SyntaxTree == fallbackLocation.SourceTree ? value.GetLocation() : fallbackLocation;
         return [new TemplateLiteral(text, location) { IsIdempotencyKey = argumentName is "Key" }];
     }
-
-    private static IEnumerable<IOperation> GetElements(IOperation value) => value switch
-    {
-        IArrayCreationOperation { Initializer: { } initializer } => initializer.ElementValues.SelectMany(GetElements),
-        ICollectionExpressionOperation collection => collection.Elements.SelectMany(GetElements),
-        IConversionOperation { IsImplicit: true } conversion => GetElements(conversion.Operand),
-        _ => [value],
-    };
 }

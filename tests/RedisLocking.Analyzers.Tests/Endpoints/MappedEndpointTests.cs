@@ -100,6 +100,8 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).DisableLocking().{|RL0006:RequireLock|}("order:{id}");""")]
     [InlineData("""app.MapGet("/orders/{id}", [{|RL0006:Locked("order:{id}", Methods = ["get", "POST"])|}] (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).{|RL0006:RequireLock|}(new LockedAttribute("order:{id}") { Methods = ["GET"] });""")]
+    [InlineData("""app.MapGet("/orders/{id}", (string id) => id).{|RL0006:RequireLock|}(new LockedAttribute("order") { Methods = [HttpMethods.Get] });""")]
+    [InlineData("""app.MapGet("/orders/{id}", (string id) => id).{|RL0006:RequireLock|}(new LockedAttribute("order") { Methods = null });""")]
     public Task GET_endpoint_with_a_lock_is_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
@@ -109,6 +111,7 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapMethods("/orders/{id}", ["POST"], (string id) => id).RequireLock("order:{id}");""")]
     [InlineData("""app.MapGet("/orders/{id}", [Locked("order:{id}", Methods = ["POST"])] (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock(new LockedAttribute("order:{id}") { Methods = ["POST"] });""")]
+    [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock(new LockedAttribute("order") { Methods = new[] { HttpMethods.Post } });""")]
     public Task GET_endpoint_without_a_lock_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
