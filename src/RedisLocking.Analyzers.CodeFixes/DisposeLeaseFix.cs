@@ -83,6 +83,5 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
         return AddAwaitUsing(declaration.WithLeadingTrivia(statement.GetLeadingTrivia())).WithTrailingTrivia(statement.GetTrailingTrivia());
     }
 
-
     private static SyntaxToken CreateKeyword(SyntaxKind kind) => SyntaxFactory.Token(kind).WithTrailingTrivia(SyntaxFactory.Space);
 }
