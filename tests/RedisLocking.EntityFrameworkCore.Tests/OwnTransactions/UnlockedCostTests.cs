@@ -53,7 +53,7 @@ public sealed class UnlockedCostTests(Databases databases)
         await db.SaveChangesAsync();
     }
 
-    // Takes the minimum of many runs, because the first ones also compile the query and the service factories.
+    // Takes the minimum of many runs, because the first ones also compile the query and fill caches.
     private static long MeasureAllocations(ServiceProvider services) => Enumerable.Range(0, 30).Min(_ =>
     {
         var before = GC.GetAllocatedBytesForCurrentThread();
