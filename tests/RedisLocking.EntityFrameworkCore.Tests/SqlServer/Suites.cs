@@ -22,6 +22,14 @@ public sealed class SqlServerGuaranteeTests(Databases databases) : GuaranteeCont
 
 [Trait("Category", "Databases")]
 [Tier.System]
+public sealed class SqlServerRecordTokenOnAcquireTests(Databases databases) : RecordTokenOnAcquireContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class SqlServerTwoModulesTests(Databases databases) : TwoModulesContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
 public sealed class SqlServerHandlerTests(Databases databases) : HandlerContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
