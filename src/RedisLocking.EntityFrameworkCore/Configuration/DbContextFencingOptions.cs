@@ -55,8 +55,8 @@ public sealed class DbContextFencingOptions
     /// <summary>Gets a value indicating whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
     internal bool IsFromAddFence { get; init; }
 
-    /// <summary>Gets a value indicating whether any context of the application has <see cref="RecordTokenOnAcquire"/>.</summary>
-    internal bool AnyContextRecordsTokenOnAcquire { get; init; }
+    /// <summary>Gets or sets a value indicating whether any context of the application has <see cref="RecordTokenOnAcquire"/>.</summary>
+    internal bool AnyContextRecordsTokenOnAcquire { get; set; }
 
     /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
     internal GuardUsage? GuardUsage { get; set; }

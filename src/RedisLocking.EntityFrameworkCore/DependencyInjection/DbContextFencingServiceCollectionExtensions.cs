@@ -54,11 +54,8 @@ public static class DbContextFencingServiceCollectionExtensions
         services.AddSingleton(registration).AddSingleton<FencingRegistration>(registration);
         services.TryAddSingleton(new FencedDatabase());
         services.TryAddSingleton<StartupChecks>();
-        services.ConfigureDbContext<TContext>((scope, context) =>
-        {
-            var anyContextRecordsTokenOnAcquire = scope.GetServices<GuardedContextType>().Any(static type => type.RecordsTokenOnAcquire);
-            FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope), anyContextRecordsTokenOnAcquire);
-        });
+        services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
+        UpdateAnyContextRecordsTokenOnAcquire(services);
         if (options.GuardOwnTransactions)
             AddAutomaticFence<TContext>(services, options);
 
@@ -68,6 +65,18 @@ public static class DbContextFencingServiceCollectionExtensions
         if (options.RemoveOldRows)
             services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync);
         return services;
+    }
+
+    // The option of one context also affects the warnings of the others, which can be registered before or after it.
+    private static void UpdateAnyContextRecordsTokenOnAcquire(IServiceCollection services)
+    {
+        var registrations = services
+            .Where(service => service.ServiceType == typeof(FencingRegistration))
+            .Select(service => (FencingRegistration)service.ImplementationInstance!)
+            .ToList();
+        var anyRecords = registrations.Exists(registration => registration.Options.RecordTokenOnAcquire);
+        foreach (var registration in registrations)
+            registration.Options.AnyContextRecordsTokenOnAcquire = anyRecords;
     }
 
     private static void AddAutomaticFence<TContext>(IServiceCollection services, DbContextFencingOptions options)

@@ -27,8 +27,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     private bool IsDisabled { get; set; }
 
     /// <summary>Adds the extension to the options. The settings are merged with those of a previous call.</summary>
-    public static void AddTo(
-        DbContextOptionsBuilder options, DbContextFencingOptions added, bool allowsUnsupportedProvider = false, bool anyContextRecordsTokenOnAcquire = false)
+    public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool allowsUnsupportedProvider = false)
     {
         var previous = options.Options.FindExtension<FencingOptionsExtension>();
         var settings = new DbContextFencingOptions
@@ -36,7 +35,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
             IsFromAddFence = added.IsFromAddFence || previous is { Settings.IsFromAddFence: true },
-            AnyContextRecordsTokenOnAcquire = anyContextRecordsTokenOnAcquire || previous is { Settings.AnyContextRecordsTokenOnAcquire: true },
+            AnyContextRecordsTokenOnAcquire = added.AnyContextRecordsTokenOnAcquire || previous is { Settings.AnyContextRecordsTokenOnAcquire: true },
 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,

@@ -42,7 +42,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed partial class ContextFence(
     IRelationalConnection connection, DbContextFencingOptions options, ConnectionOpenTracker openTracker, IInterceptor[] interceptors)
 {
-    private readonly FenceChecker _checker = new(connection, options.IdleLimit, new FenceWarnings(connection.Context, options))
+    private readonly FenceChecker _checker = new(connection, options.IdleLimit, new FenceWarnings(connection.Context, options.AnyContextRecordsTokenOnAcquire))
     {
         HasInterceptors = Array.Exists(interceptors, static interceptor => interceptor is IDbCommandInterceptor or IDbTransactionInterceptor),
     };

@@ -14,7 +14,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// Fencing <em>records</em> a lock's fencing token by writing it to the fence table, so that previous lock holders can no longer commit. SQL is
 /// <em>unguarded</em> if its writes can be committed outside of the transaction that checks the token.
 /// </remarks>
-internal sealed class FenceWarnings(DbContext context, DbContextFencingOptions options)
+internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTokenOnAcquire)
 {
     // SQLSTATE values.
     private const string InsufficientPrivilege = "42501";
@@ -79,7 +79,7 @@ internal sealed class FenceWarnings(DbContext context, DbContextFencingOptions o
     {
         var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
         unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
-        if (options.AnyContextRecordsTokenOnAcquire)
+        if (anyContextRecordsTokenOnAcquire)
             RunningRequest.Find(HasAcquiredLockWithoutScope)?.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
     }
 
