@@ -24,15 +24,11 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     }
 
     /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
-    public (Location Location, IReadOnlyList<TemplateLiteral> Templates, bool AppliesToGet)? FindLock(CancellationToken cancellationToken)
+    public EndpointLock? FindLock(CancellationToken cancellationToken)
     {
         var convention = FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method));
         if (convention is not null)
-        {
-            if (!types.IsRequireLock(convention.TargetMethod))
-                return null;
-            return (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)], AppliesToGet(convention));
-        }
+            return types.IsRequireLock(convention.TargetMethod) ? ReadRequireLock(convention) : null;
 
         if (types.FindLockedAttribute(Handler) is not { } locked)
             return null;
@@ -44,7 +40,8 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         var handler = GetHandlerSyntax();
         var attribute = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken);
         var reportedNode = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
-        return (reportedNode.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)], LockingTypes.AppliesToGet(locked));
+        var templates = TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken);
+        return new EndpointLock(reportedNode.GetLocation(), [.. templates], LockingTypes.AppliesToGet(locked));
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
@@ -88,16 +85,17 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         }
     }
 
-    private IEnumerable<TemplateLiteral> GetTemplates(IInvocationOperation convention) =>
-        FindArgument(convention, "locked") is IObjectCreationOperation creation && types.IsLocked(creation.Type)
-            ? TemplateLiteral.FindAll(creation.Arguments)
-            : TemplateLiteral.FindAll(convention.Arguments);
-
-    // Examines the initializer in RequireLock(new LockedAttribute(…) { Methods = […] }). Without Methods, all HTTP methods acquire the lock.
-    private static bool AppliesToGet(IInvocationOperation convention)
+    private EndpointLock ReadRequireLock(IInvocationOperation convention)
     {
         var creation = FindArgument(convention, "locked") as IObjectCreationOperation;
-        var methods = creation?.Initializer?.Initializers
+        var arguments = creation is not null && types.IsLocked(creation.Type) ? creation.Arguments : convention.Arguments;
+        return new EndpointLock(GetNameSyntax(convention).GetLocation(), [.. TemplateLiteral.FindAll(arguments)], AppliesToGet(creation?.Initializer));
+    }
+
+    // Examines the initializer in RequireLock(new LockedAttribute(…) { Methods = […] }). Without Methods, all HTTP methods acquire the lock.
+    private static bool AppliesToGet(IObjectOrCollectionInitializerOperation? initializer)
+    {
+        var methods = initializer?.Initializers
             .OfType<ISimpleAssignmentOperation>()
             .FirstOrDefault(assignment => assignment.Target is IPropertyReferenceOperation { Property.Name: "Methods" });
         return methods is null || ArrayElements.From(methods.Value).Any(MightBeGetOrHead);

@@ -32,7 +32,7 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
         var endpoint = new MappedEndpoint(call, types, endpoints);
         var locked = endpoint.FindLock(context.CancellationToken);
         if (locked is { AppliesToGet: true } && endpoint.MapMethodName == "MapGet")
-            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Location, "This endpoint", Rules.DisableLockingAdvice));
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Location, "This endpoint", Rules.DisableLockingAdvice));
 
         var lockTemplates = locked?.Templates ?? [];
         List<TemplateLiteral> templates = [.. lockTemplates, .. endpoint.FindIdempotencyKey(context.CancellationToken)];
