@@ -19,7 +19,8 @@ internal static partial class LockLog
     [LoggerMessage(
         5,
         LogLevel.Warning,
-        "Lease {LeaseId} of lock '{Name}' could not be released ({Why}). The release will be retried, and the lease expires after its TTL at the latest",
+        "Lease {LeaseId} of lock '{Name}' could not be released ({Why}). The release is retried unless the provider has been disposed, "
+        + "and the lease expires after its TTL at the latest",
         EventName = "ReleaseUnavailable")]
     public static partial void ReleaseFailed(this ILogger logger, LockName name, string leaseId, string why);
 
