@@ -10,29 +10,24 @@ public abstract class TwoModulesContract(Databases databases, Provider provider)
     {
         StartModules();
 
-        await Should.ThrowAsync<LockLostException>(() => SaveInBothModulesAsync(betweenSaves: () => Locks.Lose()));
+        await Should.ThrowAsync<LockLostException>(() => SellAsync(betweenSaves: LoseLockAsync));
         await StockShouldBeAsync(100);
 
         // Without the loss, the same handler stores both changes.
         StartModules();
-        await SaveInBothModulesAsync(betweenSaves: null);
+        await SellAsync(betweenSaves: () => Task.CompletedTask);
 
         await StockShouldBeAsync(99);
         (await Db.Products.CountAsync(product => product.Id == OtherProductId)).ShouldBe(1);
         Log.Lines.ShouldBeEmpty();
 
-        // Follows the example in docs/fencing/ef-core.md.
-        Task SaveInBothModulesAsync(Action? betweenSaves) => RunLockedAsync(
-            async () =>
-            {
-                Module.Database.SetDbConnection(Db.Database.GetDbConnection());
-                await using var joined = await Module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
-                await BuyAsync(Db);
-                betweenSaves?.Invoke();
-                Module.Add(new Product { Id = OtherProductId });
-                await Module.SaveChangesAsync();
-            },
-            new FencedSell(Id));
+        Task SellAsync(Func<Task> betweenSaves) => RunLockedAsync(() => SaveInBothModulesAsync(Module, betweenSaves), new FencedSell(Id));
+
+        Task LoseLockAsync()
+        {
+            Locks.Lose();
+            return Task.CompletedTask;
+        }
     }
 
     [Fact]
@@ -68,6 +63,17 @@ public abstract class TwoModulesContract(Databases databases, Provider provider)
         (failure is LockLostException).ShouldBe(hasNewerHolder);
         await StockShouldBeAsync(hasNewerHolder ? 99 : 90);
     }
+
+    // Follows the example in docs/fencing/ef-core.md.
+    protected async Task SaveInBothModulesAsync(ModuleDb module, Func<Task> betweenSaves)
+    {
+        module.Database.SetDbConnection(Db.Database.GetDbConnection());
+        await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
+        await BuyAsync(Db);
+        await betweenSaves();
+        module.Add(new Product { Id = OtherProductId });
+        await module.SaveChangesAsync();
+    }
 }
 
 [Tier.Unit]
@@ -89,16 +95,9 @@ public sealed class PostgreSqlTwoModulesTests(Databases databases) : TwoModulesC
         _ = module.Model;
         await NewContext().Products.SingleAsync(row => row.Id == Id);
 
+        // The newer holder waits until the idle limit terminates this handler's transaction.
         await Should.ThrowAsync<Exception>(() => RunLockedAsync(
-            async () =>
-            {
-                module.Database.SetDbConnection(Db.Database.GetDbConnection());
-                await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
-                await BuyAsync(Db);
-                await BuyElsewhereAsync(NewerLease); // Waits until the idle limit terminates this handler's transaction.
-                module.Add(new Product { Id = OtherProductId });
-                await module.SaveChangesAsync();
-            },
+            () => SaveInBothModulesAsync(module, betweenSaves: () => BuyElsewhereAsync(NewerLease)),
             new FencedSell(Id)));
 
         await StockShouldBeAsync(99);
