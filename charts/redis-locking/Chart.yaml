@@ -2,8 +2,8 @@ apiVersion: v2
 name: redis-locking
 description: Distributed locks over HTTP, with fencing tokens, kept in Redis.
 type: application
-version: 0.6.0
-appVersion: "0.6.0"
+version: 0.7.0
+appVersion: "0.7.0"
 # matchLabelKeys of topology spread constraints is on by default from here on.
 kubeVersion: ">=1.27.0-0"
 keywords: [redis, distributed-lock, mutex, fencing-token, lease]

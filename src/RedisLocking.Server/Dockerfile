@@ -1,5 +1,5 @@
 # The lock service as a container, from the root of the repository:
-#   docker build --file src/RedisLocking.Server/Dockerfile --tag redis-locking-server:0.6.0 .
+#   docker build --file src/RedisLocking.Server/Dockerfile --tag redis-locking-server:0.7.0 .
 #
 # It runs as a user without rights and writes nothing, so --read-only and --cap-drop=ALL fit. Its settings are environment
 # variables; charts/redis-locking/README.md names them.
@@ -18,7 +18,7 @@ RUN dotnet publish src/RedisLocking.Server --configuration Release --output /app
       ${STACKEXCHANGE_REDIS_VERSION:+-p:StackExchangeRedisVersion=$STACKEXCHANGE_REDIS_VERSION}
 
 FROM ${RUNTIME_IMAGE}
-ARG VERSION=0.6.0
+ARG VERSION=0.7.0
 ARG REVISION=
 LABEL org.opencontainers.image.title="redis-locking-server" \
       org.opencontainers.image.description="Distributed locks over HTTP, with fencing tokens, kept in Redis." \
