@@ -24,6 +24,10 @@ esac
 cd "$(dirname "$0")/.." || exit 1
 [ $# -gt 0 ] || exec dotnet test
 
+# Treats build warnings as errors.
+export StrictBuild=true
+
+
 . tests/Support/parts/commands.sh
 . tests/Support/parts/results.sh
 . tests/Support/parts/projects.sh
