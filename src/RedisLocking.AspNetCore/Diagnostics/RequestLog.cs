@@ -160,4 +160,9 @@ internal static partial class RequestLog
         "No request to {Route} has had an Idempotency-Key yet, and a request succeeded without it, so a retry would run again. Send the header from "
         + "clients, or set Key to read the key from another location. To reject such requests, set RequireKey = true in [Idempotent]")]
     public static partial void SucceededWithoutHeader(this ILogger logger, string route);
+
+    [LoggerMessage(35, LogLevel.Warning,
+        "Middleware read the form of a request to {Route} before routing, so a different form with the same idempotency key is treated as a duplicate. "
+        + "Call context.Request.EnableBuffering() before that middleware reads the form")]
+    public static partial void FormReadBeforeRouting(this ILogger logger, string route);
 }

@@ -40,8 +40,7 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
 
             var guarded = _guardedCopies.GetOrAdd(endpoint, static (endpoint, guard) => guard.CreateGuardedCopy(endpoint), this);
             candidates.ReplaceEndpoint(index, guarded, candidate.Values);
-            if (pipeline.AddsMiddleware)
-                pipeline.BufferIdempotentForm(guarded, httpContext.Request);
+            pipeline.BufferIdempotentForm(guarded, httpContext.Request);
         }
 
         return Task.CompletedTask;

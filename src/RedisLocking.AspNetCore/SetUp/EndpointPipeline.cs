@@ -1,11 +1,14 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -24,6 +27,8 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
     private const string UseIdempotencyRemedy =
         "Call app.UseIdempotency() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, "
         + "and before app.UseLocking() and the endpoints.";
+
+    private readonly OnceFlag _consumedFormWarning = new();
 
     public bool AddsMiddleware => addsMiddleware;
 
@@ -55,8 +60,20 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
             return;
 
         var mayHaveKey = idempotent.KeyTemplate is not null || request.Headers.ContainsKey(KeyHeader.Name);
-        if (mayHaveKey)
-            request.EnableBuffering();
+        if (!mayHaveKey)
+            return;
+
+        // If the form was read before routing, the buffer stays empty and all forms look identical. Without a buffer, the middleware rejects the request.
+        // Where the middleware is added automatically, applications depend on such requests being served, so this is only logged.
+        if (IdempotentRequest.IsFormConsumed(request.HttpContext))
+        {
+            if (!addsMiddleware)
+                return;
+            if (_consumedFormWarning.TrySet())
+                services.GetService<ILogger<IdempotentEndpoints>>()?.FormReadBeforeRouting(idempotent.Tags.Route);
+        }
+
+        request.EnableBuffering();
     }
 
     /// <summary>Finds the attributes of the endpoint whose required services aren't registered.</summary>

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
@@ -37,16 +38,33 @@ public sealed class FormTests
     }
 
     [Fact]
-    public async Task Idempotent_endpoint_throws_if_earlier_middleware_has_read_the_form()
+    public async Task Duplicate_form_is_replayed_if_middleware_reads_it_after_routing()
+    {
+        var runs = 0;
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.Use(ReadFormAsync);
+                app.UseIdempotency();
+                app.MapPost("/", ([FromForm] string name) => $"{name} {++runs}").DisableAntiforgery().RequireIdempotency();
+            },
+            services => services.AddIdempotency());
+
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada 1");
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada 1");
+
+        using var different = await SendAsync(app, "bob");
+        await different.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
+    }
+
+    [Fact]
+    public async Task Idempotent_endpoint_throws_if_middleware_has_read_the_form_before_routing()
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
             {
-                app.Use(async (context, next) =>
-                {
-                    await context.Request.ReadFormAsync();
-                    await next(context);
-                });
+                app.Use(ReadFormAsync);
+                app.UseRouting();
                 app.UseIdempotency();
                 app.MapPost("/", () => "").RequireIdempotency();
             },
@@ -54,6 +72,39 @@ public sealed class FormTests
 
         (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync(app, "ada")))
             .Message.ShouldContain("Call app.UseIdempotency() before app.UseAntiforgery()");
+    }
+
+    [Theory]
+    [InlineData(false, HttpStatusCode.OK, 1)]
+    [InlineData(true, HttpStatusCode.UnprocessableEntity, 0)]
+    public async Task AddEndpointLocking_warns_once_if_a_form_is_read_before_routing_without_buffering(
+        bool enablesBuffering, HttpStatusCode statusForOtherForm, int expectedWarnings)
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.Use((context, next) =>
+                {
+                    if (enablesBuffering)
+                        context.Request.EnableBuffering();
+                    return ReadFormAsync(context, next);
+                });
+                app.UseRouting();
+                app.MapPost("/", ([FromForm] string name) => name).DisableAntiforgery().RequireIdempotency();
+            },
+            services => services.AddEndpointLocking());
+
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada");
+        using var different = await SendAsync(app, "bob");
+
+        different.StatusCode.ShouldBe(statusForOtherForm);
+        app.Logs.FromLibrary(LogLevel.Warning).Count(entry => entry.Text.Contains("EnableBuffering", StringComparison.Ordinal)).ShouldBe(expectedWarnings);
+    }
+
+    private static async Task ReadFormAsync(HttpContext context, RequestDelegate next)
+    {
+        await context.Request.ReadFormAsync();
+        await next(context);
     }
 
     private static Task<HttpResponseMessage> SendAsync(TestApp app, string name, string token = "wrong", string cookie = "no=token")

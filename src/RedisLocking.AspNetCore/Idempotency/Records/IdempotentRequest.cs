@@ -59,10 +59,12 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         };
     }
 
+    /// <summary>Determines whether the request has a form that was read without buffering, so that its body can't be read again.</summary>
+    public static bool IsFormConsumed(HttpContext context) => FormBody.IsForm(context.Request) && !context.Request.Body.CanSeek && IsFormRead(context.Features);
+
     private static void ThrowIfFormWasConsumed(HttpContext context, IdempotentEndpoint endpoint)
     {
-        var isUnbufferedForm = FormBody.IsForm(context.Request) && !context.Request.Body.CanSeek;
-        if (isUnbufferedForm && IsFormRead(context.Features))
+        if (IsFormConsumed(context))
         {
             throw new InvalidOperationException(
                 $"The endpoint '{endpoint.Tags.Route}' is [Idempotent], but its form was read too early, so duplicate requests cannot be detected. "
@@ -70,7 +72,8 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         }
     }
 
-    // Check the antiforgery feature first, because accessing the form throws if the antiforgery token is invalid.
+    // Check the antiforgery feature first, because accessing the form throws if the antiforgery token is invalid. A successful validation
+    // doesn't imply a read, because it can depend only on headers.
     private static bool IsFormRead(IFeatureCollection features) =>
-        features.Get<IAntiforgeryValidationFeature>() is not null || features.Get<IFormFeature>()?.Form is not null;
+        features.Get<IAntiforgeryValidationFeature>() is { IsValid: false } || features.Get<IFormFeature>()?.Form is not null;
 }
