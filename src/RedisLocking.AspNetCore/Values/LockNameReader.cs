@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -23,6 +24,7 @@ internal sealed class LockNameReader
     {
         _templates = [.. templates.Select(LockTemplate.Parse).Select(template => (template, CreateReaders(template, bindings)))];
         rules.ValidateOptionalValues(Values.Select(static value => value.Placeholder));
+        NormalizationCheck.WarnIfAffected(_templates.Select(static entry => entry.Template), bindings.LoggerFactory);
         Rules = rules;
         _mayComeFromForm = Values.Any(static value => value.MayComeFromForm);
         _areAllBodyValuesChecked = Values.All(static value => value.IsChecked || !value.IsInBody);

@@ -42,7 +42,7 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentNullException.ThrowIfNull(conflictFactories);
-        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
+        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category), loggerFactory);
         _onConflict = conflictFactories.LastOrDefault() is { } factory ? factory.CreateResponse : null;
     }
 

@@ -30,7 +30,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     public LockingStreamBehavior(ILockProvider locks, IOptions<LockPolicies>? policies = null, ILoggerFactory? loggerFactory = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
-        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
+        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category), loggerFactory);
         if (_locks is { IsFenced: true })
             throw RegisteredRequest.CreateFencedStreamError(typeof(TRequest));
     }

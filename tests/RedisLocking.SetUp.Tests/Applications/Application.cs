@@ -23,6 +23,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>Gets the name of the entry assembly.</summary>
     public string Name { get; init; } = "Shop";
 
+    /// <summary>Gets a value indicating whether the process runs without ICU.</summary>
+    public bool HasInvariantGlobalization { get; init; }
+
     public string Source => $$"""
         using System;
         using System.Linq;

@@ -52,7 +52,9 @@ internal static class ApplicationRuns
 
             // On a busy machine, the first connection of a new process can exceed the default timeout of 5 seconds.
             var connectionString = $"{redis.ConnectionString},connectTimeout=60000";
-            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, $"{application.Name}.dll"), connectionString);
+            var globalization = $"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT={application.HasInvariantGlobalization}";
+            var assembly = Path.Combine(folder, $"{application.Name}.dll");
+            await using var process = ServerProcess.Start(folder, "env", globalization, "dotnet", assembly, connectionString);
             await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has exited", TestTimeouts.LongOperation);
             return process.Log.Trim();
         }

@@ -39,7 +39,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     private static Task<bool> RunAsync(ILockProvider locks, WhenLost whenLost, Func<Task> work)
     {
         var policies = new LockPolicies { Default = new LockPolicy { ReleaseInBackground = true, WhenLost = whenLost } };
-        var messageLocks = MessageTypeLocks.Find(typeof(PayOrder), locks, policies, logger: null)!;
+        var messageLocks = MessageTypeLocks.Find(typeof(PayOrder), locks, policies, logger: null, loggerFactory: null)!;
         return messageLocks.CreateRunningMessage(new PayOrder(42), scope: null, CancellationToken.None).HandleAsync(
             async _ =>
             {

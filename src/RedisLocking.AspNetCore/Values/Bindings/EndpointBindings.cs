@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
@@ -25,6 +26,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     private static readonly string[] MvcSources = ["form", "route", "query"];
 
     private readonly HandlerInput[] _inputs = GetInputs(endpoint, services);
+
+    public ILoggerFactory? LoggerFactory => services.GetService<ILoggerFactory>();
 
     /// <summary>Gets the JSON options that the endpoint uses for model binding.</summary>
     public JsonSerializerOptions Json

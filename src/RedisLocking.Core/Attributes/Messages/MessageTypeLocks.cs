@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
@@ -10,9 +11,11 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// <param name="provider">The lock provider.</param>
 /// <param name="policies">The application's policies, or null to use the defaults.</param>
 /// <param name="logger">The logger of the pipeline.</param>
+/// <param name="loggerFactory">The factory for the logger of the setup checks.</param>
 /// <param name="root">The root service provider, through which HTTP values are read if the sender's scope is unknown.</param>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
-internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
+internal sealed class MessageTypeLocks(
+    LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, ILoggerFactory? loggerFactory, IServiceProvider? root)
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _innerLocks = new();
     private readonly ConcurrentDictionary<LockPlaceholder, bool> _loggedPlaceholders = new();
@@ -28,10 +31,11 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     /// <summary>Returns an instance for the type, or null if its messages have no lock.</summary>
     /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
-    public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, IServiceProvider? root = null)
+    public static MessageTypeLocks? Find(
+        Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, ILoggerFactory? loggerFactory, IServiceProvider? root = null)
     {
-        var typeSettings = LockedMessage.Find(type, policies ?? new LockPolicies());
-        return typeSettings is null ? null : new MessageTypeLocks(typeSettings, locks, policies, logger, root);
+        var typeSettings = FindSettings(type, policies, loggerFactory);
+        return typeSettings is null ? null : new MessageTypeLocks(typeSettings, locks, policies, logger, loggerFactory, root);
     }
 
     /// <summary>
@@ -84,9 +88,17 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         _isSetupValidated = true;
     }
 
+    private static LockedMessage? FindSettings(Type type, LockPolicies? policies, ILoggerFactory? loggerFactory)
+    {
+        var typeSettings = LockedMessage.Find(type, policies ?? new LockPolicies());
+        if (typeSettings is not null)
+            NormalizationCheck.WarnIfAffected(typeSettings.Templates, loggerFactory);
+        return typeSettings;
+    }
+
     private MessageTypeLocks? FindForInner(Type innerType)
     {
-        var innerSettings = LockedMessage.Find(innerType, policies ?? new LockPolicies());
-        return innerSettings is null ? null : new MessageTypeLocks(innerSettings.ForWrapper(settings.Type), provider, policies, logger, root);
+        var innerSettings = FindSettings(innerType, policies, loggerFactory);
+        return innerSettings is null ? null : new MessageTypeLocks(innerSettings.ForWrapper(settings.Type), provider, policies, logger, loggerFactory, root);
     }
 }

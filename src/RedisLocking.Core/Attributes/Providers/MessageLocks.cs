@@ -76,7 +76,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         if (_byType.TryGetValue(type, out var typeLocks))
             return typeLocks;
 
-        var created = MessageTypeLocks.Find(type, locks, policies, _logger, root);
+        var created = MessageTypeLocks.Find(type, locks, policies, _logger, loggers, root);
         typeLocks = _byType.GetOrAdd(type, created);
         if (LockedMessage.HasInvalidInner(type))
             _logger?.InvalidInnerRequest(type.Name);
