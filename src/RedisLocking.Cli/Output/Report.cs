@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -25,10 +26,10 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
         IsInteractive ? AnsiConsole.Status().StartAsync(status, _ => operation()) : operation();
 
     /// <summary>Writes a result: the value as JSON, or the text.</summary>
-    public void WriteResult<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Serialize(value, type) : text());
+    public void WriteResult<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Serialize(value, type, output) : text());
 
     /// <summary>Writes a result as JSON, for a command that writes its text output itself.</summary>
-    public void WriteJson<T>(T value, JsonTypeInfo<T> type) => output.WriteLine(Serialize(value, type));
+    public void WriteJson<T>(T value, JsonTypeInfo<T> type) => output.WriteLine(Serialize(value, type, output));
 
     /// <summary>
     /// Writes a JSON event to standard error, because the child process uses standard output. Without <c>--json</c>, the JSON code isn't even loaded,
@@ -37,7 +38,7 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     public void WriteEvent<T>(T value, Func<JsonTypeInfo<T>> type)
     {
         if (json)
-            error.WriteLine(Serialize(value, type()));
+            error.WriteLine(Serialize(value, type(), error));
     }
 
     /// <summary>Writes a note to standard error. With <c>--json</c>, the note is omitted, so that redislock writes only JSON there.</summary>
@@ -51,16 +52,22 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     /// <returns>The exit code.</returns>
     public int Fail(Failure failure)
     {
-        error.WriteLine(json ? Serialize(failure, FailureJson.Default.Failure) : $"redislock: {failure.SingleLineMessage}");
+        error.WriteLine(json ? Serialize(failure, FailureJson.Default.Failure, error) : $"redislock: {failure.SingleLineMessage}");
         return failure.ExitCode;
     }
 
-    private static string Serialize<T>(T value, JsonTypeInfo<T> type)
+    private static string Serialize<T>(T value, JsonTypeInfo<T> type, TextWriter destination)
     {
         var bytes = new ArrayBufferWriter<byte>();
         // The output isn't embedded in HTML, so characters such as apostrophes don't need to be escaped.
         using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
             JsonSerializer.Serialize(writer, value, type);
-        return Encoding.UTF8.GetString(bytes.WrittenSpan);
+
+        // Programs read JSON as UTF-8. If the console has another code page, which is the default on Windows, only ASCII is encoded in the same way.
+        var text = Encoding.UTF8.GetString(bytes.WrittenSpan);
+        return destination.Encoding.CodePage == Encoding.UTF8.CodePage ? text : string.Concat(text.Select(EscapeIfNotAscii));
     }
+
+    private static string EscapeIfNotAscii(char character) =>
+        char.IsAscii(character) ? character.ToString() : string.Create(CultureInfo.InvariantCulture, $"\\u{(int)character:X4}");
 }

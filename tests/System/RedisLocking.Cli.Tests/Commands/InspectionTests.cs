@@ -36,6 +36,18 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
         holder.GetProperty("detached").GetBoolean().ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData("C.UTF-8", "größe+東京")]
+    [InlineData("en_US.ISO-8859-1", @"gr\u00F6\u00DFe+\u6771\u4EAC")]
+    public async Task JSON_escapes_non_ASCII_letters_only_if_the_console_is_not_UTF8(string locale, string expected)
+    {
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"{locale}:größe+東京", "--ttl", "10m");
+
+        await using var list = Redislock.StartWith(new() { ["LC_ALL"] = locale }, "list", locale, "--json", "--redis", redis.Server.ConnectionString);
+
+        (await list.WaitForExitAsync()).Output.ShouldContain($"\"{locale}:{expected}\"", Case.Sensitive);
+    }
+
     [Fact]
     public async Task Redis_address_can_come_from_the_ConnectionStrings_variable()
     {
