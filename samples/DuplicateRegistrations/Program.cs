@@ -48,7 +48,7 @@ catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
     Console.Error.WriteLine("Canceled. All child processes were stopped.");
     return Stopped;
 }
-catch (Exception failure) when (failure is ChildFailedException or RedisUnreachableException or RedisException or HttpRequestException)
+catch (Exception failure) when (failure is ChildFailedException or RedisUnreachableException or RedisException or RedisTimeoutException or HttpRequestException)
 {
     Console.Error.WriteLine(failure.Message);
     return Failure;
