@@ -31,7 +31,6 @@ public sealed class ScheduleOracleTests
     [InlineData("America/Santiago")]
     [InlineData("America/Havana")]
     [InlineData("Australia/Lord_Howe")]
-    [InlineData("Antarctica/Troll")]
     public void Occurrences_match_Cronos_in_the_time_zones_that_it_handles_correctly(string zoneName)
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneName);
@@ -45,6 +44,12 @@ public sealed class ScheduleOracleTests
             FindDifference(CronSchedule.Parse(text, zoneName).GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(text);
         }
     }
+
+    // Windows doesn't have this time zone.
+    [Fact]
+    [Tier.System]
+    public void Occurrences_match_Cronos_in_a_time_zone_that_changes_by_two_hours() =>
+        Occurrences_match_Cronos_in_the_time_zones_that_it_handles_correctly("Antarctica/Troll");
 
     private static void Compare(ScheduleOracle oracle, ReferenceSchedule reference)
     {

@@ -49,6 +49,7 @@ public sealed class ManagedRedisTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Lock_password_is_not_used_for_a_separate_store_connection()
     {
         using var password = await RotatingPassword.CreateAsync();

@@ -24,6 +24,8 @@ public sealed class RotatingPassword : IDisposable
     /// </summary>
     public static async Task<RotatingPassword> CreateAsync(params RedisServer[] servers)
     {
+        // On Windows, a symbolic link requires Developer Mode.
+        RunningTest.RequireTier(TestTier.System, "creates a symbolic link");
         var password = new RotatingPassword(servers);
         await password.RotateAsync();
         return password;
