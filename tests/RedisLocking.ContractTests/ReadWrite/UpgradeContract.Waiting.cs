@@ -11,6 +11,7 @@ public abstract partial class UpgradeContract<TFixture>
         var other = await AcquireReadLockAsync(OtherLocks);
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         var upgrading = reader.UpgradeAsync(LongWait).AsTask();
+        await WaitUntilUpgradeIsQueuedAsync();
         upgrading.IsCompleted.ShouldBeFalse();
 
         await other.DisposeAsync();

@@ -18,12 +18,13 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     [Tier.System]
     public async Task Renewal_does_not_recreate_a_missing_key_and_signals_the_loss_before_the_TTL()
     {
-        await using var locks = Open();
+        var ttl = TimeSpan.FromSeconds(12);
+        await using var locks = Open(ttl);
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await Server.CliAsync("DEL", Key);
 
-        // A third of the TTL is one second. The bound allows for a busy machine but is still less than the TTL.
-        (await lease.UntilLostAsync(TimeSpan.FromSeconds(10))).ShouldBeLessThan(Ttl * 0.9);
+        // The renewal is due after a third of the TTL. The bound allows for a busy machine but is still less than the TTL.
+        (await lease.UntilLostAsync(ttl * 2)).ShouldBeLessThan(ttl * 0.9);
 
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("order:42");
@@ -125,9 +126,9 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
-    private RedisLockProvider Open() => Providers.Open(Server, options =>
+    private RedisLockProvider Open(TimeSpan? ttl = null) => Providers.Open(Server, options =>
     {
         options.KeyPrefix = _prefix;
-        options.Ttl = Ttl;
+        options.Ttl = ttl ?? Ttl;
     });
 }

@@ -15,12 +15,13 @@ public sealed class PendingPollTests
         await using var held = await holders.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await waiters.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
-        var waiting = waiters.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(1)).AsTask();
+        var wait = TimeSpan.FromSeconds(5);
+        var waiting = waiters.Mutex("order:42").TryAcquireAsync(wait).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
         proxy.HoldReplies();
 
-        // Let the one-second wait expire while the reply to a poll is held back.
-        await Task.Delay(TimeSpan.FromSeconds(2));
+        // Let the wait expire while the reply to a poll is held back.
+        await Task.Delay(wait + TimeSpan.FromSeconds(1));
         waiting.IsCompleted.ShouldBeFalse("the reply has not arrived yet");
         proxy.PassReplies();
 

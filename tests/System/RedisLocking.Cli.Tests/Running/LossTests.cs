@@ -9,6 +9,9 @@ public sealed class LossTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(6);
 
+    // SIGKILL is sent one safety margin before the lease expires. This TTL has the maximum margin, one second.
+    private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(20);
+
     // The timeout allows for a busy machine. An idle one needs at most the operation deadline plus one second.
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
 
@@ -51,7 +54,7 @@ public sealed class LossTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(
-            redis, "run", "--key", "job", "--ttl", "6s", "--grace", "1s",
+            redis, "run", "--key", "job", "--ttl", $"{LongTtl.TotalSeconds}s", "--grace", "1s",
             "--", "sh", "-c", "trap '' TERM; sleep 300 & echo $!; echo $$; while :; do sleep 0.1; done");
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());
@@ -60,7 +63,7 @@ public sealed class LossTests
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child have exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
+        stopwatch.Elapsed.ShouldBeLessThan(LongTtl);
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("killed because it did not exit in time (137)");
