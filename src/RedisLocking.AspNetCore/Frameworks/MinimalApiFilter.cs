@@ -12,8 +12,8 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>
-/// The endpoint filter that compares the lock names of a minimal API with its bound arguments, and acquires any lock that's still missing. If an
-/// endpoint needs this check, the filter also adds itself to the endpoint's metadata.
+/// The endpoint filter that compares the lock names of a minimal API with its bound arguments, and acquires any lock that's still missing. If the
+/// filter is active on an endpoint, it also adds itself to the endpoint's metadata.
 /// </summary>
 /// <remarks>
 /// ASP.NET Core treats an endpoint differently as soon as it has any filter: it skips the handler if the status code is already an error, and
@@ -106,8 +106,6 @@ internal sealed class MinimalApiFilter
     {
         var endpoint = new RouteEndpoint(_builder.RequestDelegate!, _builder.RoutePattern, _builder.Order, new(_builder.Metadata), _builder.DisplayName);
         var isNeeded = IsNeededBy(endpoint, _builder.ApplicationServices);
-        if (isNeeded)
-            _builder.Metadata.Add(this);
 
         // Source-generated code treats the endpoint as filtered if it has any filter factory. If this is the only factory, the filter must undo the
         // resulting changes (see the class remarks), even if it has no arguments to check.
@@ -116,6 +114,7 @@ internal sealed class MinimalApiFilter
         if (!isNeeded && !isOnlyFactoryOfGeneratedCode)
             return next;
 
+        _builder.Metadata.Add(this);
         _hasInnerFilter = targetNamespace is not ExpressionTargetNamespace && !isOnlyFactoryOfGeneratedCode;
         DetectOuterFilters();
 
