@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -16,6 +15,16 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// <remarks>ASP.NET Core doesn't cache these endpoints. Each read of the original source runs the application's conventions and filter factories.</remarks>
 internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 {
+    private const BindingFlags PrivateInstance = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    // The type names are constants, so that the trimmer preserves the fields.
+    private const string Routing = "Microsoft.AspNetCore.Routing";
+
+    private static readonly FieldInfo? GroupField =
+        Type.GetType($"{Routing}.RouteGroupBuilder+GroupEndpointDataSource, {Routing}")?.GetField("_routeGroupBuilder", PrivateInstance);
+
+    private static readonly FieldInfo? RoutesField = Type.GetType($"{Routing}.RouteEndpointDataSource, {Routing}")?.GetField("_routeEntries", PrivateInstance);
+
     private readonly EndpointDataSource _source;
     private readonly IServiceProvider _services;
     private readonly IChangeToken _changesSinceStartup;
@@ -31,6 +40,10 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
         StartupEndpoints = Build();
     }
 
+    /// <summary>Gets a value indicating whether a route that is mapped after startup can be detected. If not, every read builds the endpoints.</summary>
+    private static bool CanCountRoutes =>
+        typeof(IEndpointRouteBuilder).IsAssignableFrom(GroupField?.FieldType) && typeof(ICollection).IsAssignableFrom(RoutesField?.FieldType);
+
     public IReadOnlyList<Endpoint> StartupEndpoints { get; }
 
     /// <summary>Gets <see cref="StartupEndpoints"/> on the first read, if they're up to date. Other reads build the endpoints again.</summary>
@@ -39,7 +52,7 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
         get
         {
             var wasRead = Interlocked.Exchange(ref _wasRead, true);
-            var isUpToDate = !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
+            var isUpToDate = CanCountRoutes && !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
             return !wasRead && isUpToDate ? StartupEndpoints : Build();
         }
     }
@@ -51,13 +64,13 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 
     // An application can map a route between startup and the first request. No change token signals that, and no public member exposes it, so the
     // routes are counted through reflection.
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If the fields are trimmed, only routes that are mapped after startup are missed.")]
     private static int CountRoutes(EndpointDataSource source)
     {
-        const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-        if (source.GetType().GetField("_routeGroupBuilder", Private)?.GetValue(source) is IEndpointRouteBuilder group)
+        if (ReadField(GroupField) is IEndpointRouteBuilder group)
             return group.DataSources.Sum(static nestedSource => 1 + CountRoutes(nestedSource));
-        return source.GetType().GetField("_routeEntries", Private)?.GetValue(source) is ICollection routes ? routes.Count : 0;
+        return ReadField(RoutesField) is ICollection routes ? routes.Count : 0;
+
+        object? ReadField(FieldInfo? field) => field?.DeclaringType == source.GetType() ? field.GetValue(source) : null;
     }
 
     private IReadOnlyList<Endpoint> Build()

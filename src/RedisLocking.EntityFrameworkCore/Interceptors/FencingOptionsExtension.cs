@@ -49,6 +49,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         if (IsDisabled)
             return;
 
+        EntityFrameworkVersionCheck.ThrowIfUnsupported();
+
         // AddFence also adds the library's tables to the model.
         if (settings.IsFromAddFence)
             services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();

@@ -15,6 +15,10 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 [SuppressMessage("Usage", "EF1001", Justification = "The public events need a subscription before the context's first use, and allocate for each entity.")]
 internal sealed class PendingChangeListener : LocalViewListener
 {
+    /// <summary>Gets a value indicating whether EF Core calls <see cref="StateChanged"/>. If its signature changes, this method overrides nothing.</summary>
+    public static bool IsSupported => typeof(PendingChangeListener).GetInterfaceMap(typeof(ILocalViewListener)).TargetMethods
+        .Any(static method => method.DeclaringType == typeof(PendingChangeListener));
+
     public static void AddTo(IServiceCollection services) => services.RemoveAll<ILocalViewListener>().AddScoped<ILocalViewListener, PendingChangeListener>();
 
     public override void StateChanged(InternalEntityEntry entry, EntityState oldState, bool fromQuery)

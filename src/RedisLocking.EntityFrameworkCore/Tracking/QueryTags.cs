@@ -21,6 +21,9 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
 
     private static readonly Type Extensions = typeof(EntityFrameworkQueryableExtensions);
 
+    /// <summary>Gets a value indicating whether EF Core has the internal expression types by which raw SQL is recognized.</summary>
+    public static bool IsSupported => HasInternalQueryType("FromSqlQueryRootExpression") && HasInternalQueryType("SqlQueryRootExpression");
+
     /// <summary>Removes a tag from a command, and returns whether the command had it.</summary>
     [SuppressMessage("Security", "CA2100", Justification = "It only removes a comment.")]
     public static bool Remove(DbCommand command, string tag)
@@ -39,6 +42,9 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
         var filtersReadOtherRows = eventData.Context is { } context && FilterTables.Find(context.Model).Count > 0;
         return new Tagger(tagsFilters: filtersReadOtherRows).Visit(queryExpression);
     }
+
+    private static bool HasInternalQueryType(string name) =>
+        typeof(RelationalQueryableExtensions).Assembly.GetType($"Microsoft.EntityFrameworkCore.Query.Internal.{name}") is not null;
 
     private sealed class Tagger(bool tagsFilters) : ExpressionVisitor
     {

@@ -1,6 +1,9 @@
+using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Diagnostics;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
 
@@ -19,6 +22,11 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
                 typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
             .Select(service => service.ServiceType)
             .ToHashSet();
+
+        // The requests of an open generic handler can't be listed. Only the open behavior covers them.
+        if (HostBuildHook.HasPendingRegistrations(services) && !guardedServiceTypes.Contains(typeof(IPipelineBehavior<,>)))
+            services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).OpenBehaviorMissing();
+
         var unguardedAttributes = registrations
             .Select(service => service.ServiceType)
             .Where(serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)

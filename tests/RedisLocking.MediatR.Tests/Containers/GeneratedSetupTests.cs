@@ -2,6 +2,7 @@ using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.DependencyInjection;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Containers;
@@ -69,6 +70,24 @@ public sealed class GeneratedSetupTests
         await provider.GetRequiredService<ISender>().Send(new OrderRequest(1));
 
         provider.GetRequiredService<PipelineTrace>().Steps.ShouldBe([("TracedHandler", true)]);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Startup_without_the_HostBuilding_event_logs_an_error_unless_AddLocking_is_called(bool callsAddLocking, int expectedErrors)
+    {
+        using var log = new RecordedLog(LogLevel.Error);
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.AddRedisLocks();
+        builder.Services.AddTestLocking().AddSingleton<ILoggerFactory>(log);
+        if (callsAddLocking)
+            builder.Services.AddMediatR(configuration => ContainerSetup.DisableScanning(configuration).AddLocking());
+        await using var provider = builder.Services.BuildServiceProvider();
+
+        await new UnguardedRequestsCheck(builder.Services, provider).StartAsync(CancellationToken.None);
+
+        log.Count("Call AddLocking() in AddMediatR").ShouldBe(expectedErrors);
     }
 
     [Fact]

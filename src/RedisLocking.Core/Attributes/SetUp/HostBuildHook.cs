@@ -66,6 +66,10 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         }
     }
 
+    /// <summary>Determines whether the provider was built without the deferred registrations, because the event hasn't been raised.</summary>
+    public static bool HasPendingRegistrations(IServiceProvider services) =>
+        services.GetService<HostBuilderContext>()?.Properties.ContainsKey(RegistrationKey) is true;
+
     public void OnNext(DiagnosticListener value)
     {
         // The subscription ends when Build disposes the listener.
