@@ -25,23 +25,36 @@ public sealed partial class ExampleTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task Example_output_matches_the_page(string page)
+    public Task Example_output_matches_the_page(string page) => AssertOutputMatchesAsync(page, usesPowerShell: false);
+
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/getting-started.md")]
+    public Task Example_output_in_PowerShell_matches_the_page(string page) => AssertOutputMatchesAsync(page, usesPowerShell: true);
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private async Task AssertOutputMatchesAsync(string page, bool usesPowerShell)
     {
         await using var redis = await RedisServer.StartAsync();
 
         // Replace the page's fixed ports for Redis and the two application instances, so that pages can run in parallel.
         var ports = new Dictionary<string, int> { ["6379"] = redis.Port, ["5001"] = LoopbackPort.Pick(), ["5002"] = LoopbackPort.Pick() };
-        var walkthrough = Walkthrough.Parse(Port().Replace(RepositoryFiles.Read(page), port => $"{ports[port.Value]}"));
+        var walkthrough = Walkthrough.Parse(Port().Replace(RepositoryFiles.Read(page), port => $"{ports[port.Value]}"), usesPowerShell);
         walkthrough.Output.ShouldNotBeEmpty();
         foreach (var (index, program) in walkthrough.Programs.Index())
             ProgramText.Build(WithLongDeadline(program), _folder.CreateSubdirectory($"{index}").FullName).ShouldBeEmpty();
 
-        var output = await RunScriptAsync(walkthrough.Script);
+        var output = usesPowerShell ? await RunPowerShellAsync(walkthrough.Script) : await RunScriptAsync(walkthrough.Script);
 
         NormalizeTimes(output).ShouldBe(NormalizeTimes(walkthrough.Output));
     }
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    private async Task<string> RunPowerShellAsync(string script)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "page.ps1"), script);
+        return await RunScriptAsync($"run_powershell '{RepositoryFiles.FullPath("artifacts/tools/powershell")}'");
+    }
 
     private async Task<string> RunScriptAsync(string script)
     {

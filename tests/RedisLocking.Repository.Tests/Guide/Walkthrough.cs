@@ -12,8 +12,11 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
 {
     private const string Prompt = "$ ";
 
-    public static Walkthrough Parse(string markdown)
+    public static Walkthrough Parse(string markdown, bool usesPowerShell = false)
     {
+        // If a page has no PowerShell blocks, its sh blocks must work in both shells.
+        var scriptLanguage = usesPowerShell && markdown.Contains("```powershell", StringComparison.Ordinal) ? "powershell" : "sh";
+        var programVariable = usesPowerShell ? "$env:program" : "program";
         var programs = new List<string>();
         var script = new StringBuilder();
         var output = new StringBuilder();
@@ -29,7 +32,7 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
                     var hunks = text.Split("\n\n");
                     AddProgram(hunks.Aggregate(programs[^1], ApplyHunk));
                     break;
-                case "sh":
+                case var language when language == scriptLanguage:
                     script.Append($"{text}\n");
                     break;
                 case "console":
@@ -49,7 +52,7 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
 
         void AddProgram(string program)
         {
-            script.Append($"program={programs.Count}\n");
+            script.Append($"{programVariable}={programs.Count}\n");
             programs.Add(program);
         }
     }

@@ -25,3 +25,18 @@ dotnet() {
       ;;
   esac
 }
+
+# Runs page.ps1, with the function above as the program "dotnet": run_powershell INSTALLATION_FOLDER
+run_powershell() {
+  mkdir commands
+  {
+    echo '#!/usr/bin/env bash'
+    declare -p PATH folder
+    declare -f dotnet
+    echo 'dotnet "$@"'
+  } >commands/dotnet
+  chmod +x commands/dotnet
+
+  # shellcheck disable=SC2016 # PowerShell expands the variables.
+  POWERSHELL_TELEMETRY_OPTOUT=1 "$1/bin/pwsh" -NoProfile -Command '$env:PATH = "$PWD/commands:$env:PATH"; . ./page.ps1' </dev/null
+}

@@ -53,7 +53,7 @@ needs_of_project() {
     Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
     Cli.Tests) echo script ;;
     EntityFrameworkCore.Tests | ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
-    Repository.Tests) echo git luacheck curl ;;
+    Repository.Tests) echo git luacheck curl powershell ;;
     Samples.Tests) echo postgresql chromium ;;
     Server.Tests) echo chromium node npm client-generators ;;
     Simulation.Tests) echo git ;;
@@ -71,6 +71,7 @@ conda_source() {
     prometheus) echo servers/prometheus prometheus prometheus=2 ;;
     nginx) echo clients/nginx nginx nginx ;;
     python-tools) echo clients/python pytest python=3.10 pip flit-core ruff=0.16.9 mypy=1.20 pytest pytest-xdist ;;
+    powershell) echo tools/powershell pwsh powershell=7 ;;
     # These versions are fixed, because the checks read what the programs say.
     kubernetes-server) echo "servers/$1" kube-apiserver "$1=1.34.3" ;;
     kubernetes-client) echo "servers/$1" kubectl "$1=1.34.3" ;;
