@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # The scripts that source this file read the variables.
+# The locations and settings of the additional .NET runtimes, and the code that their installers share.
+
+artifacts_folder=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)/artifacts
+
+net11_version=11.0.0
+net11_root=$artifacts_folder/net11/$net11_version
+
+wine_folder=$artifacts_folder/wine
+windows_root=$wine_folder/runtime/dotnet
+icu_version=72.1.0.3
+
+# Selects a dedicated Wine prefix. The overrides disable the download of Gecko, menu entries and the crash dialog.
+configure_wine() {
+  export WINEPREFIX=$wine_folder/prefix WINEDEBUG=${WINEDEBUG:--all} WINEDLLOVERRIDES='mshtml=;winemenubuilder.exe=;winedbg.exe=' LC_ALL=C.UTF-8
+  # Debian installs wine64 outside the PATH.
+  PATH=$PATH:/usr/lib/wine
+}
+
+# Downloads NuGet packages, and sets $packages to a folder that contains them until the script exits: download_packages VERSION PACKAGE...
+download_packages() {
+  packages=$(mktemp -d)
+  trap 'rm -rf "$packages"' EXIT
+  cat >"$packages/Download.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework>
+  </PropertyGroup>
+  <ItemGroup>
+    <PackageDownload Include="$(printf '%s;' "${@:2}")" Version="[$1]" />
+  </ItemGroup>
+</Project>
+XML
+  dotnet restore "$packages" --packages "$packages" --verbosity quiet
+}
