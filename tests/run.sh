@@ -4,29 +4,30 @@
 # tests/run.sh only TARGET...        specific projects, classes or commands
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
-# tests/run.sh ci [TARGET]...        what CI runs: every tier, and all commands below but faults and simulate
+# tests/run.sh ci [TARGET]...        what CI runs: every tier, and the commands that depend on most changes
+# tests/run.sh full [STAGE]...       what CI runs, and all other commands below but faults and simulate
 # tests/run.sh list                  each target, its time, and the programs that are missing for it
 # tests/run.sh install [TARGET]...   installs the missing programs. No other command does
 #
-# tests/run.sh databases|servers|native|clients|alerts|kubernetes|pods|lint|models|faults|simulate [OPTION]...
+# tests/run.sh databases|servers|native|clients|alerts|kubernetes|pods|net11|wine|lint|models|faults|simulate [OPTION]...
 #
 # "tests/run.sh COMMAND --help" describes a command. Each is a file in tests/Support/parts. The tests start their own servers on free
 # loopback ports and never touch another one.
 set -uo pipefail
 
 case ${1:-} in
-  system | campaign | ci | only | native | clients)
+  system | campaign | ci | full | only | native | clients)
     # shellcheck source=tests/Support/parts/signals.sh
     . "$(dirname "$0")/Support/parts/signals.sh"
     ;;
 esac
 
 cd "$(dirname "$0")/.." || exit 1
-[ $# -gt 0 ] || exec dotnet test
 
 # Treats build warnings as errors.
 export StrictBuild=true
 
+[ $# -gt 0 ] || exec dotnet test
 
 . tests/Support/parts/commands.sh
 . tests/Support/parts/results.sh
@@ -38,7 +39,7 @@ export StrictBuild=true
 case $1 in
   changed | list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
-  ci | only | databases | servers | native | clients | alerts | kubernetes | pods | lint | models) run_and_summarize "$@" ;;
+  ci | full | only | databases | servers | native | clients | alerts | kubernetes | pods | net11 | wine | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is no command." tests/run.sh ;;
 esac

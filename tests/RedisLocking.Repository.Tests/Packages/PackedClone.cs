@@ -9,7 +9,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 /// </summary>
 /// <remarks>
 /// The packages contain the assemblies that were built with these tests. With <c>PACK_FRESH_CLONE=1</c>, the command builds a fresh clone instead,
-/// which takes minutes. <c>tests/run.sh ci</c> does both.
+/// which takes minutes. <c>tests/run.sh</c> sets that variable.
 /// </remarks>
 public sealed class PackedClone : IAsyncLifetime
 {

@@ -30,10 +30,11 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [InlineData("src/RedisLocking.Fencing/Sql/MySql/Example.cs", "Fencing.Tests databases:mysql", "Server.Tests")]
     [InlineData("src/RedisLocking.Cli/Example.cs", "Cli.Tests Server.Tests native clients", "Tests AspNetCore.Tests pods")]
     [InlineData("charts/redis-locking/values.yaml", "Chart.Tests kubernetes pods", "Tests native")]
+    [InlineData("tests/System/platforms/Net11.props", "net11 wine", "Tests")]
     [InlineData("tests/System/model/example.pml", "models", "Server.Tests")]
-    [InlineData("tests/RedisLocking.MediatR.Tests/Example.cs", "MediatR.Tests", "Fencing.Tests Server.Tests")]
-    [InlineData("src/RedisLocking.MongoDB/Example.csproj", "Repository.Tests Repository.Tests:clone", "Repository.Tests:quick")]
-    [InlineData("src/RedisLocking.MongoDB/a folder/Über.cs", "databases:mongodb", "ci")]
+    [InlineData("tests/RedisLocking.MediatR.Tests/Example.cs", "MediatR.Tests net11", "Fencing.Tests Server.Tests wine")]
+    [InlineData("src/RedisLocking.MongoDB/Example.csproj", "Repository.Tests", "Repository.Tests:quick")]
+    [InlineData("src/RedisLocking.MongoDB/a folder/Über.cs", "databases:mongodb", "full")]
     public async Task Changed_file_selects_the_affected_targets(string file, string expectedTargets, string unexpectedTargets)
     {
         _repository.Change(file);
@@ -68,7 +69,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         _repository.Change(FencingFile);
         _repository.Change(file);
 
-        (await _repository.GetSelectedTargetsAsync()).ShouldBe(["ci"]);
+        (await _repository.GetSelectedTargetsAsync()).ShouldBe(["full"]);
     }
 
     [Fact]

@@ -26,13 +26,15 @@ public sealed partial class TierTests
     }
 
     [Fact]
-    public void CI_runs_the_command_of_every_category()
+    public void Full_run_includes_the_command_of_every_category()
     {
         var categories = Sources.SelectMany(source => Category().Matches(source.Text)).Select(match => match.Groups["name"].Value).ToHashSet();
+        var fullStages = ReadScript("needs").Split("full_stages=(")[1].Split(')')[0].Split(' ');
 
         categories.ShouldNotBeEmpty();
-        foreach (var category in categories)
-            ReadScript("ci").ShouldContain($"\nrun_command {category.ToLowerInvariant()} ", Case.Sensitive);
+        fullStages.ShouldContain("ci");
+        foreach (var command in categories.Select(category => category.ToLowerInvariant()).Except(fullStages))
+            ReadScript("ci").ShouldContain($"\nrun_command {command} ", Case.Sensitive);
     }
 
     [Fact]

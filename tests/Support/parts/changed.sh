@@ -7,7 +7,7 @@
 #   a file of a part          all test projects of that part
 #   a file of a part in src   also the test projects of the parts that use it, except those in tests/System
 #   a Markdown page           the tests that read the page
-#   a shared or unknown file  everything, with "tests/run.sh ci"
+#   a shared or unknown file  everything, with "tests/run.sh full"
 #
 # The "run" rows of the table add targets for specific parts and files.
 #
@@ -67,7 +67,7 @@ if ! $selects_all; then
 fi
 
 if $selects_all && [ -z "$requested_part" ]; then
-  targets=(ci)
+  targets=(full)
 elif $selects_all; then
   mapfile -t targets < <(select_everything | normalize_targets)
 else
@@ -82,8 +82,8 @@ if [ ${#targets[@]} -eq 0 ]; then
   echo "No tests are affected." >&2
 elif $lists_only; then
   printf '%s\n' "${targets[@]}"
-elif [ "${targets[0]}" = ci ]; then
-  exec tests/run.sh ci
+elif [ "${targets[0]}" = full ]; then
+  exec tests/run.sh full
 else
   echo "Selected targets: ${targets[*]}"
   exec tests/run.sh only "${build_options[@]}" "${targets[@]}"

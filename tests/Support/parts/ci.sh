@@ -6,11 +6,9 @@
 #   Tier=Unit, Tier=Redis        the target dotnet-test, which calls "dotnet test" on the Release build
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
 #   Category=Databases           the command databases
-#   Category=Alerts              the command alerts
-#   Category=Kubernetes          the command kubernetes
 #
-# It also runs all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis, the tests of the packages on a fresh
-# clone, the models, the newest Redis and Valkey, the native file of the tool, the clients, the chart in pods and the linters.
+# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, .NET 11, the newest Redis and Valkey, the native
+# file of the tool, the clients and the linters. "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE
@@ -23,23 +21,21 @@ if [ $# -gt 0 ]; then
 fi
 
 require ci
-run_command lint
+measure lint run_command lint
+run_command kubernetes scripts
 run_command suite ci
 
 # The short commands come last, because they use the build of the suite.
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
 . tests/Support/parts/jobs.sh
 tune_for_short_programs
-suite=ci started=$(date +%s) run_queue 2 <<JOBS || stop "A command did not run to its end."
+suite=ci run_queue 2 <<JOBS || stop "A command did not run to its end."
+run_command net11
 run_command databases mysql --no-build
 run_command native --no-build
-run_command kubernetes scripts cluster --no-build
 run_command databases mongodb --no-build
 run_command servers features ${ci_servers[*]:?} --no-build
 JOBS
 
-# These depend on real timers of other programs, so each runs alone.
-run_command clients --no-build
-run_command alerts --no-build
-run_command kubernetes replication --no-build
-run_command pods chart
+# These tests depend on real timers of other programs, so they run alone.
+measure clients run_command clients --no-build

@@ -45,6 +45,8 @@ run_command() {
 run_and_summarize() {
   if [ $# -le 3 ] && [ "${*: -1}" = --help ]; then enter_command "$1" --help; fi
   results=$(mktemp -d) || exit 1
+  # shellcheck disable=SC2034 # results.sh reads it.
+  started=$(date +%s)
   trap 'rm -rf "$results"' EXIT
   trap 'exit 130' INT
   run_command "$@"

@@ -11,6 +11,7 @@ debian_packages() {
   case $1 in
     redis-server | postgresql | npm | unzip | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
     containerd | runc | iptables | conntrack) echo "$1" ;;
+    wine64) echo wine64 wine ;;
     dockerd) echo docker.io ;;
     cni-plugins) echo containernetworking-plugins ;;
     ip) echo iproute2 ;;
@@ -45,7 +46,7 @@ install_as_root() {
       # Ubuntu lacks this package, which must not fail the others.
       chromium-headless-shell) apt_install "$package" ;;
       # They recommend a graphical front end, and changes of the whole machine.
-      spin | docker.io) apt_install --no-install-recommends "$package" ;;
+      spin | docker.io | wine | wine64) apt_install --no-install-recommends "$package" ;;
       *) usual+=("$package") ;;
     esac
   done

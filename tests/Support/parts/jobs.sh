@@ -7,24 +7,28 @@ lanes=2
 
 # Builds a solution into $results/build.txt. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority
 # that it starts with. The output goes to a file, because the compiler would keep a pipe open.
+# build_solution SOLUTION [MSBUILD_OPTION]...
 build_solution() {
   # The first generation of the heap is 64 MB, because the compiler allocates much that it soon drops.
-  DOTNET_GCgen0size=4000000 nice -n 19 dotnet build "$1" --configuration Release --nologo -v quiet -p:UseSharedCompilation=true -p:Precompile=true \
-    >"${results:?}/build.txt" 2>&1 </dev/null && return
+  DOTNET_GCgen0size=4000000 nice -n 19 dotnet build "$@" --configuration Release --nologo -v quiet -p:UseSharedCompilation=true \
+    -p:Precompile="${precompiles:-true}" >"${results:?}/build.txt" 2>&1 </dev/null && return
   cat "$results/build.txt"
   record "the build" 0 1 0 "$(awk '!seen[$0]++' "$results/build.txt")"
   return 1
 }
 
+# Prints a solution filter for the project files on the standard input.
+print_solution_filter() {
+  printf '{ "solution": { "path": "%s", "projects": [%s] } }\n' "$PWD/RedisLocking.sln" "$(sed 's/.*/"&"/' | paste -sd ,)"
+}
+
 # Builds the projects of these targets and what they reference.
 build_targets() {
-  local project list=''
+  local project projects
   if is_among dotnet-test "$@"; then build_solution RedisLocking.sln; return; fi
-  for project in $(printf '%s\n' "${@%:*}" | grep -vx models | sort -u); do
-    list+="${list:+, }\"$(project_folder "$project")/RedisLocking.$project.csproj\""
-  done
-  [ -n "$list" ] || return 0
-  printf '{ "solution": { "path": "%s", "projects": [%s] } }\n' "$PWD/RedisLocking.sln" "$list" >"${results:?}/targets.slnf"
+  projects=$(printf '%s\n' "${@%:*}" | grep -vx models | sort -u)
+  [ -n "$projects" ] || return 0
+  for project in $projects; do get_project_file "$project"; done | print_solution_filter >"${results:?}/targets.slnf"
   build_solution "$results/targets.slnf"
 }
 
@@ -32,6 +36,9 @@ prepare_test_environment() {
   tune_for_short_programs
   # The threshold is hexadecimal.
   export DOTNET_TC_CallCountThreshold=400 DOTNET_gcConcurrent=0
+
+  # The package tests build a fresh clone, as a user does.
+  export PACK_FRESH_CLONE=1
 
   # It would add tests on a server that this script has not started.
   unset SQLSERVER_CONNECTION_STRING
@@ -50,10 +57,6 @@ stop_compiler() {
   [ "${suite:?}" != ci ] || dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1
 }
 
-elapsed() {
-  echo $(($(date +%s) - ${started:?}))
-}
-
 # How many test classes of a project run at a time. xunit's default is one for each core, and TestsMostlyWait makes it six.
 classes_at_once() {
   case $1 in
@@ -67,19 +70,13 @@ run_project() {
   mapfile -t arguments < <(filter_of "$suite" "$target"; classes_at_once "$project")
   case $target in
     *:least) run_tests "$target" "$project" least-client "${arguments[@]}" ;;
-    *:clone) PACK_FRESH_CLONE=1 run_tests "$target" "$project" net10.0 "${arguments[@]}" ;;
     *) run_tests "$target" "$project" net10.0 "${arguments[@]}" ;;
   esac
 }
 
 # Prints the output when the work has ended, so that the lanes do not mix their lines: run_quietly TITLE COMMAND...
 run_quietly() {
-  local began
-  began=$(elapsed)
-  {
-    "${@:2}"
-    echo "$1: $(($(elapsed) - began)) s, from $began s"
-  } >"$results/$1.out" 2>&1 </dev/null
+  measure "$@" >"$results/$1.out" 2>&1 </dev/null
   cat "$results/$1.out"
 }
 
@@ -101,10 +98,9 @@ run_job() {
   local target
   case $1 in
     rest)
-      build_solution RedisLocking.sln
+      measure "the rest of the build" build_solution RedisLocking.sln
       echo $? >"$results/build.ended" && mv "$results/build.ended" "$results/build.status"
       stop_compiler
-      printf '\nthe build: until %d s\n' "$(elapsed)"
       is_built || return 0
       for target in "${@:2}"; do niceness=19 run_target "$target"; done
       ;;
@@ -113,7 +109,7 @@ run_job() {
       is_built && run_target "$2"
       ;;
     now) run_target "$2" ;;
-    run_command) run_quietly "$2 $3" "$@" ;;
+    run_command) run_quietly "${*:2:2}" "$@" ;;
   esac
   return 0
 }
@@ -124,5 +120,5 @@ run_queue() {
   xargs -r -P "$1" -L 1 bash -uo pipefail -c '
     results=$1 suite=$2 started=$3 skips_fail=true
     for file in commands results projects tiers targets needs jobs; do . "tests/Support/parts/$file.sh"; done
-    run_job "${@:4}"' job "$results" "$suite" "$started"
+    run_job "${@:4}"' job "$results" "$suite" "${started:?}"
 }

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
+full_stages=(ci least models alerts kubernetes pods wine)
+
 ci_servers=(conda:redis=8 conda:valkey=9)
 
 # The programs of which the command pods makes its base images, if it cannot pull them.
@@ -10,12 +12,13 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) databases servers native clients alerts kubernetes pods lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) databases servers native clients scripts net11 lint; do needs_of "$target"; done ;;
+    full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     models) echo spin gcc ;;
     lint) echo shellcheck actionlint ;;
     simulate) echo dotnet git ;;
-    faults | local) echo dotnet redis-server ;;
+    faults | local | least) echo dotnet redis-server ;;
     dotnet-test) echo dotnet redis-server git ;;
     databases) needs_of mongodb && needs_of mysql ;;
     mongodb | mysql) echo dotnet redis-server postgresql "$1" ;;
@@ -24,6 +27,8 @@ needs_of() {
     conda:?*=?*) echo dotnet "$1" ;;
     docker:?*) echo dotnet docker ;;
     native) echo dotnet redis-server script c-compiler ;;
+    net11) echo dotnet redis-server python3 net11-runtime ;;
+    wine) echo dotnet redis-server python3 wine64 windows-runtime ;;
     clients) echo dotnet redis-server node npm openssl python-tools nginx ;;
     alerts) needs_of Chart.Tests && echo prometheus ;;
     kubernetes) needs_of scripts && needs_of cluster && needs_of replication ;;
@@ -66,12 +71,12 @@ conda_source() {
   local server=${1#conda:}
   case $1 in
     actionlint) echo tools/actionlint actionlint actionlint=1.7 ;;
+    powershell) echo tools/powershell pwsh powershell=7 ;;
     mongodb) echo servers/mongodb mongod mongodb=8 ;;
     mysql) echo servers/mysql mysqld mysql-server=9 ;;
     prometheus) echo servers/prometheus prometheus prometheus=2 ;;
     nginx) echo clients/nginx nginx nginx ;;
     python-tools) echo clients/python pytest python=3.10 pip flit-core ruff=0.16.9 mypy=1.20 pytest pytest-xdist ;;
-    powershell) echo tools/powershell pwsh powershell=7 ;;
     # These versions are fixed, because the checks read what the programs say.
     kubernetes-server) echo "servers/$1" kube-apiserver "$1=1.34.3" ;;
     kubernetes-client) echo "servers/$1" kubectl "$1=1.34.3" ;;
@@ -90,11 +95,13 @@ conda_bin() {
   echo "$PWD/artifacts/$(conda_source "$1" | cut -d ' ' -f 1)/bin"
 }
 
-# Prints the script that makes a folder of tools from npm and NuGet.
+# Prints the script that makes a folder of tools, or installs a runtime.
 tools_script() {
   case $1 in
     client-generators) echo tests/RedisLocking.Server.Tests/Clients/Tools/install.sh ;;
     chart-tools) echo tests/System/RedisLocking.Chart.Tests/Tools/install.sh ;;
+    net11-runtime) echo tests/System/platforms/install-net11.sh ;;
+    windows-runtime) echo tests/System/platforms/install-windows.sh ;;
     *) return 1 ;;
   esac
 }
@@ -113,6 +120,7 @@ is_present() {
     mariadb) PATH=$PATH:/usr/sbin has_program mariadbd mysqld ;;
     chromium) has_program chromium-headless-shell chromium chromium-browser google-chrome ;;
     dockerd | runc | iptables | ip | conntrack) PATH=$PATH:/usr/sbin has_program "$1" ;;
+    wine64) PATH=$PATH:/usr/lib/wine has_program wine64 ;;
     cni-plugins) [ -x /usr/lib/cni/bridge ] ;;
     system-python) [ -x /usr/bin/python3 ] ;;
     c-compiler) has_program gcc clang ;;

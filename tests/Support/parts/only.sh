@@ -7,8 +7,8 @@
 #         PROJECT:quick      only its tiers Unit and Redis
 #         PROJECT:NAME,...   only these classes or folders, as in Tests:Leases,TurnTests
 #         PROJECT:least      all tiers on the oldest supported StackExchange.Redis
-#         Repository.Tests:clone, Benchmarks:build, models, lint, databases:mysql, databases:mongodb, native, servers, clients,
-#         clients:examples, alerts, kubernetes, pods
+#         Benchmarks:build, models, lint, databases:mysql, databases:mongodb, native, servers, clients,
+#         clients:examples, alerts, kubernetes, pods, net11, wine
 #
 # The analyzers take most of the time of a build, so they run only with --analyzers.
 
@@ -19,9 +19,8 @@ build_required_projects() {
   mapfile -t projects < <(for target in "${targets[@]}"; do get_required_projects "$target"; done)
   [ ${#projects[@]} -gt 0 ] || return 0
   printf '\n== The build\n'
-  RunAnalyzers=$runs_analyzers build_targets "${projects[@]}" || exit "${stopped:?}"
+  RunAnalyzers=$runs_analyzers measure "the build" build_targets "${projects[@]}" || exit "${stopped:?}"
   record "the build" 1 0 0
-  printf 'the build: %d s\n' "$(elapsed)"
 }
 
 suite=only
@@ -61,7 +60,6 @@ for target in "${targets[@]}"; do
   fi
 done
 
-started=$(date +%s)
 build_required_projects
 
 printf '%s\n' "${database_jobs[@]}" "${project_targets[@]/#/now }" | run_queue "${lanes:?}" || stop "A target did not run to completion."
@@ -69,5 +67,5 @@ record_unfinished_targets "${project_targets[@]}"
 
 for command_line in "${serial_commands[@]}"; do
   read -ra arguments <<<"$command_line"
-  run_command "${arguments[@]}"
+  measure "${arguments[0]}" run_command "${arguments[@]}"
 done

@@ -4,7 +4,7 @@
 # Builds the images from their Dockerfiles, and lets clients hold and contend for locks while pods and containers are replaced.
 #
 # STAGE chart     the installation and "helm test". Then a rollout, a deleted server, a deleted Redis, the switch to replication,
-#                 a deleted primary and a rolling restart of Redis. CI runs this stage
+#                 a deleted primary and a rolling restart of Redis. "tests/run.sh full" runs this stage
 #       upgrade   from the chart and the image of the last release, which needs its commit in the clone
 #       compose   docker-compose.yml, with duplicate registrations through nginx
 #

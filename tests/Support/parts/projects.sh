@@ -14,6 +14,10 @@ project_folder() {
   return 1
 }
 
+get_project_file() {
+  echo "$(project_folder "$1")/RedisLocking.$1.csproj"
+}
+
 build_projects() {
   local project folder
   for project in "$@"; do
@@ -35,9 +39,12 @@ run_tests() {
   run=$(mktemp "${results:?}/run.XXXXXX")
   (
     cd "$(project_folder "$2")/bin/Release/$3" &&
-      nice -n "${niceness:-0}" dotnet "RedisLocking.$2.dll" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
+      nice -n "${niceness:-0}" "${test_host:-dotnet}" "RedisLocking.$2.dll" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
   ) >"$run.log" 2>&1 </dev/null
   status=$?
+
+  # Under Wine, the lines end with CRLF.
+  sed -i 's/\r$//' "$run.log"
 
   # The log also has what the applications under test write. xunit indents the details of a failure by six spaces.
   details=$(awk '/^    [^ ].*\[(FAIL|SKIP)\]$|^ +\[.*(Failure|FATAL).*\]/ { shown = 1; print; next } !/^(      |$)/ { shown = 0 } shown' "$run.log")

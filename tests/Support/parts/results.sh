@@ -44,9 +44,21 @@ check_program() {
   record "$1" $((1 - failed)) $failed 0 "$said"
 }
 
-# Prints one line for each run, then the failures once more, and then "N passed, N failed". Fails unless a test passed and none failed.
+# Runs a command, and records its duration for the summary: measure TITLE COMMAND...
+measure() {
+  local began status
+  began=$(date +%s)
+  "${@:2}"
+  status=$?
+  echo "$1: $(($(date +%s) - began)) s, from $((began - ${started:?})) s" >>"$results/durations"
+  return $status
+}
+
+# Prints the durations, one line for each run, then the failures once more, and then "N passed, N failed".
+# Fails unless a test passed and none failed.
 summarize() {
   touch "$results/summary" "$results/failures"
+  if [ -e "$results/durations" ]; then printf '\n== Durations\n%s\n' "$(cat "$results/durations")"; fi
   printf '\n== Summary\n'
   cat "$results/summary"
   awk '/^FAILED: / { print "" } { print }' "$results/failures"

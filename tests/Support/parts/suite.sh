@@ -7,13 +7,13 @@
 . tests/Support/parts/jobs.sh
 
 # These only compute and have no deadline. They get the CPU time that the other targets leave.
-patient_targets=(Analyzers.Tests models)
+patient_targets=(Analyzers.Tests)
 
 # Builds the engine's projects, and then the rest of the solution while their tests run.
 run_solution() {
   local target patient=() queue=()
   printf '\n== The build of the engine\n'
-  build_targets "${engine_targets[@]:?}" || { stop_compiler; exit "${stopped:?}"; }
+  measure "the build of the engine" build_targets "${engine_targets[@]:?}" || { stop_compiler; exit "${stopped:?}"; }
 
   printf '\n== The tests, and the rest of the build\n'
   for target in "${targets[@]}"; do
@@ -32,7 +32,7 @@ run_solution() {
 
 run_targets() {
   printf '\n== The build\n'
-  build_targets "${targets[@]}" || { stop_compiler; exit "$stopped"; }
+  measure "the build" build_targets "${targets[@]}" || { stop_compiler; exit "$stopped"; }
   stop_compiler
   printf 'now %s\n' "${targets[@]}" | run_queue $lanes
 }
@@ -47,7 +47,6 @@ done
 require "${@:-$suite}"
 
 prepare_test_environment
-started=$(date +%s)
 if [ $# -eq 0 ] && [ "$suite" != campaign ]; then run_solution; else run_targets; fi
 
 record_unfinished_targets "${targets[@]}"

@@ -1,15 +1,14 @@
 # shellcheck shell=bash
 # Which targets the suites system, campaign and ci have, and which tests a target runs in each.
 #
-# A target is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis, and ":clone" means the
-# tests of the packages on a fresh clone.
+# A target is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis.
 
 # These use short TTLs and mostly wait. They are built first and run beside the rest of the build, which has a low priority.
 engine_targets=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least)
 engine_targets+=(Vendors.Tests Vendors.Tests:least)
 
 # The long ones first, so that none of them is left alone at the end.
-long_targets=(dotnet-test Repository.Tests:clone models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
+long_targets=(dotnet-test models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
 long_targets+=(ExactlyOnce.Tests Chart.Tests)
 
 is_among() {
@@ -38,7 +37,7 @@ has_tier() {
 # belongs_to SUITE TARGET
 belongs_to() {
   case $1/$2 in
-    ci/dotnet-test | ci/*:* | ci/models | campaign/models | system/*:least) true ;;
+    ci/dotnet-test | ci/*:* | campaign/models | system/*:least) true ;;
     */dotnet-test | */*:* | */models) false ;;
     system/*) has_tier "$2" System ;;
     campaign/*) has_tier "$2" Campaign ;;
@@ -59,13 +58,13 @@ filter_of() {
   # These have commands of their own.
   for category in Databases Alerts Kubernetes; do printf '%s\n' -trait- "Category=$category"; done
   case $1/$2 in
-    */*:clone) printf '%s\n' -class '*.Packages.*' ;;
-    system/*:least) printf '%s\n' -trait- Tier=Campaign && classes_on_least_client "${2%:*}" ;;
+    system/*:least | ci/*:least) printf '%s\n' -trait- Tier=Campaign && classes_on_least_client "${2%:*}" ;;
     system/*) printf '%s\n' -trait Tier=System -trait- Tier=Campaign ;;
     campaign/*) printf '%s\n' -trait Tier=Campaign ;;
+    # The Unit tier of these projects doesn't use the client.
+    only/ContractTests:least | only/Optimistic.Tests:least) printf -- '-trait\nTier=%s\n' Redis System Campaign ;;
     only/*:quick) printf '%s\n' -trait- Tier=System -trait- Tier=Campaign ;;
     only/*) if is_class_target "$2"; then get_class_filter "$2"; fi ;;
-    ci/*:least) ;;
     # The target dotnet-test runs the other tiers.
     ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
   esac
