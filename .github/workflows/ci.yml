@@ -43,7 +43,7 @@ jobs:
       - if: steps.select.outputs.targets != ''
         uses: actions/setup-dotnet@v4
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - if: steps.select.outputs.targets != ''
         uses: actions/setup-node@v4
         with:
@@ -77,14 +77,14 @@ jobs:
   full:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - uses: actions/setup-node@v4
         with:
           node-version: 20
@@ -92,9 +92,55 @@ jobs:
         with:
           init-shell: none
       # It runs as root, because it installs packages and one test needs root.
-      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" .ci/run
+      - run: |
+          as_root=(sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT")
+          # If this fails, the next command lists the missing programs and fails too.
+          "${as_root[@]}" tests/run.sh install full || true
+          "${as_root[@]}" tests/run.sh full
 
-  # .ci/run has only the first stage of this command.
+  # The commands of the README. These runners have no Redis server, so the demo and the tests use Garnet.
+  platform:
+    name: ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    env:
+      REDIS_TEST_SOURCE: garnet
+      StrictBuild: "true"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet run --project samples/DuplicateRegistrations
+      - run: dotnet test
+      - run: dotnet pack --output packages
+
+  # A user's build on a machine that has only the .NET 11 SDK. The separate folder hides the SDKs of the runner.
+  net11-sdk:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 11.0.x
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: dotnet --version | grep '^11\.'
+      - run: dotnet run --project samples/DuplicateRegistrations
+      - run: dotnet pack --output packages
+      - run: dotnet tool install RedisLocking.Cli --source ./packages --tool-path tools
+      - run: tools/redislock --version
+
+  # The full run has only the first stage of this command.
   pods:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
@@ -113,7 +159,7 @@ jobs:
       - run: tests/run.sh install pods
       - run: tests/run.sh pods
 
-  # .ci/run starts no SQL Server, so these tests have a job of their own.
+  # The full run starts no SQL Server, so these tests have a job of their own.
   sqlserver:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
@@ -138,7 +184,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" tests/run.sh install sqlserver
       - run: tests/run.sh databases sqlserver
         env:
