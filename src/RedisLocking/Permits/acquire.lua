@@ -38,8 +38,11 @@ for i = 1, n do
   ids[i] = joins[i] and string.sub(id, 1, -2) or id
 end
 
+-- For locks that this call has already handled: the kind of their holder, and their PTTL.
+local taken_by, left = {}, {}
+
 -- Usually none of the locks has a holder or a waiter, and none occurs twice in this call. Each reader or writer is then stored as
--- a string. This counts how many locks, from the first, are granted in this way.
+-- a string, and each permit in a new set. This counts how many locks, from the first, are granted in this way.
 local first, failure
 local granted = 0
 if is_quiet then
@@ -47,11 +50,22 @@ if is_quiet then
   if failure then
     return failure
   end
+  local permits_end
   while granted < n do
-    local kind = kind_of(ids[granted + 1])
-    if not ((kind == 'r' or kind == 'w') and redis.call('SET', KEYS[2 + granted], ids[granted + 1], 'NX', 'PX', ttl)) then
+    local lock, id = KEYS[2 + granted], ids[granted + 1]
+    local kind, permits = kind_of(id)
+    if taken_by[lock] then
+      break
+    elseif kind == 'r' or kind == 'w' then
+      redis.call('SET', lock, id, 'PX', ttl)
+    elseif kind == 's' then
+      permits_end = permits_end or string.format('%.0f', now() + ttl)
+      redis.call('ZADD', lock, permits_end, id, 'inf', 'size/' .. permits .. '/' .. since)
+      redis.call('PEXPIRE', lock, ttl)
+    else
       break
     end
+    taken_by[lock] = kind
     granted = granted + 1
   end
   if granted == n then
@@ -107,12 +121,6 @@ end
 
 local next_free = first + granted
 local replies
-
--- For locks that this call has already handled: the kind of their holder, and their PTTL.
-local taken_by, left = {}, {}
-for i = 1, granted do
-  taken_by[KEYS[1 + i]] = kind_of(ids[i])
-end
 
 local function reply(i, number)
   if not replies and (number < 0 or other_size[i]) then

@@ -27,6 +27,11 @@ local function kind_of(id)
   elseif letter == 119 and digit >= 48 and digit <= 57 then
     return 'w', ''
   end
+  -- For the same reason, first search only the last 6 bytes, which is enough for a semaphore with up to 9,999 permits.
+  local kind, number = string.match(id, '%d([us])(%d+)$', -6)
+  if kind then
+    return kind, number
+  end
   return string.match(id, '%d([us])(%d+)$')
 end
 

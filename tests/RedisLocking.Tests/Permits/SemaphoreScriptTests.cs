@@ -37,6 +37,23 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Theory]
+    [InlineData("1s2 2s2 3s2", 2)]
+    [InlineData("1s9999 2s9999", 2)]
+    [InlineData("1s10000 2s10000", 2)]
+    [InlineData("1s2 2w", 1)]
+    [InlineData("1w 2s2", 1)]
+    [InlineData("1w 2w", 1)]
+    public async Task Free_lock_that_is_requested_repeatedly_in_one_call_admits_only_compatible_holders(string leases, int holderCount)
+    {
+        var ids = Array.ConvertAll(leases.Split(' '), lease => PermitStore.CreateLeaseId("aaa", lease));
+
+        await _store.JoinInOneCallAsync(ids);
+
+        (await _store.GetHoldersAsync()).ShouldBe(ids[..holderCount], ignoreOrder: true);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 60_000);
+    }
+
+    [Theory]
     [InlineData("aaa", "s1", 128, false)]
     [InlineData("aaa", "s1", 129, true)]
     [InlineData("bbb", "s1", 1, true)]
