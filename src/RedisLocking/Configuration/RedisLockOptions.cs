@@ -6,6 +6,9 @@ namespace RedisLocking;
 /// <summary>Provides options for locks in Redis. The options are validated at startup, and each error message identifies the invalid option.</summary>
 public sealed class RedisLockOptions : IRedisOptions
 {
+    private static readonly TimeSpan DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxDerivedPassBudget = TimeSpan.FromMilliseconds(20);
+
     /// <summary>
     /// Gets or sets the Redis server, as a StackExchange.Redis connection string (<c>host:6379,password=…,ssl=true</c>) or as a URL
     /// (<c>redis://user:password@host:6379/0</c>, or <c>rediss://…</c> for TLS). With <c>serviceName=…</c>, the servers
@@ -113,7 +116,11 @@ public sealed class RedisLockOptions : IRedisOptions
     /// this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from when the last request
     /// that confirmed the lock was sent. If a round trip takes longer than this, each waiter needs a round trip.
     /// </summary>
-    /// <value>From zero (strict order between processes) to 10 s. The default is 2 ms.</value>
+    /// <value>
+    /// From zero (strict order between processes) to 10 s. The default is 2 ms. With <c>AddRedisLocks</c>, unless you set this option, the provider
+    /// increases the budget to three times the shortest recent round trip, up to 20 ms or <see cref="MaxTurn"/>, whichever is less.
+    /// </value>
+    /// <remarks>This property doesn't reflect such an increase.</remarks>
     public TimeSpan LocalPassBudget
     {
         get;
@@ -206,12 +213,27 @@ public sealed class RedisLockOptions : IRedisOptions
 
     /// <summary>
     /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>. Such an application might rely on that value to
-    /// limit how long this process keeps a lock while another process waits, so <see cref="DefaultMaxTurn"/> isn't applied.
+    /// limit how long this process keeps a lock while another process waits, so <see cref="AdaptsToLatency"/> is ignored.
     /// </summary>
     internal bool IsLocalPassBudgetSet { get; set; }
 
-    /// <summary>Gets or sets the value that is used for <see cref="MaxTurn"/> if neither it nor <see cref="LocalPassBudget"/> is set.</summary>
-    internal TimeSpan DefaultMaxTurn { get; set; }
+    /// <summary>
+    /// Gets or sets a value indicating whether <see cref="LocalPassBudget"/> and <see cref="MaxTurn"/> have the defaults of <c>AddRedisLocks</c>.
+    /// </summary>
+    internal bool AdaptsToLatency { get; set; }
+
+    /// <summary>Gets the limit up to which latency can increase <see cref="LocalPassBudget"/>.</summary>
+    internal TimeSpan MaxLocalPassBudget
+    {
+        get
+        {
+            if (!AdaptsToLatency || IsLocalPassBudgetSet)
+                return LocalPassBudget;
+
+            // A turn always includes its first budget, so a budget above MaxTurn would delay other processes for longer than the application allows.
+            return TimeSpan.FromTicks(Math.Clamp(EffectiveMaxTurn.Ticks, LocalPassBudget.Ticks, MaxDerivedPassBudget.Ticks));
+        }
+    }
 
     /// <summary>Gets <see cref="MaxTurn"/> with its default applied, or zero if locks aren't passed within the process.</summary>
     internal TimeSpan EffectiveMaxTurn
@@ -222,7 +244,7 @@ public sealed class RedisLockOptions : IRedisOptions
                 return TimeSpan.Zero;
             if (MaxTurn is { } maxTurn)
                 return maxTurn;
-            return IsLocalPassBudgetSet ? TimeSpan.Zero : DefaultMaxTurn;
+            return AdaptsToLatency && !IsLocalPassBudgetSet ? DefaultMaxTurn : TimeSpan.Zero;
         }
     }
 

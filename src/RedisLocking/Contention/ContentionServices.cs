@@ -30,7 +30,7 @@ internal sealed class ContentionServices
         Host = host;
         Ids = ids;
         Wake = wake;
-        LocalPassBudget = options.LocalPassBudget;
+        PassBudget = new PassBudget(options.LocalPassBudget, options.MaxLocalPassBudget);
         MaxTurn = options.EffectiveMaxTurn;
         MaxOutage = options.MaxOutage;
     }
@@ -41,7 +41,7 @@ internal sealed class ContentionServices
 
     public IWakeChannel Wake { get; }
 
-    public TimeSpan LocalPassBudget { get; }
+    public PassBudget PassBudget { get; }
 
     public TimeSpan MaxTurn { get; }
 

@@ -92,9 +92,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     /// <summary>
     /// Gets how long a lock can pass between waiters in this process without another reply from Redis (see <see cref="Turn"/>). Zero disables
-    /// passing.
+    /// passing. Any other value can change with the latency (see <see cref="PassBudget"/>).
     /// </summary>
-    public TimeSpan LocalPassBudget => services.LocalPassBudget;
+    public TimeSpan LocalPassBudget => services.PassBudget.Current;
 
     /// <summary>Gets the maximum length of a <see cref="Turn"/>, which is <see cref="RedisLockOptions.MaxTurn"/> with its default applied.</summary>
     public TimeSpan MaxTurn => services.MaxTurn;
@@ -106,6 +106,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <param name="failure">The failure.</param>
     /// <param name="outage">The time since the first call failed.</param>
     public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && store.WasConnected && outage < services.MaxOutage;
+
+    /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
+    public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);
 
     public string CreateLeaseId(string? owner) => services.Ids.Next(idSuffix, owner);
 

@@ -53,7 +53,7 @@ internal struct Turn
     /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sentAt"/>.</summary>
     public void OnGranted(LockKind kind, TimeSpan sentAt, TimeSpan now)
     {
-        _roundTrip = now - sentAt;
+        RecordRoundTrip(kind, sentAt, now);
         _budgetEndsAt = sentAt + kind.LocalPassBudget;
     }
 
@@ -67,7 +67,7 @@ internal struct Turn
     /// <summary>Records that Redis still had the entry when it ran a request that was sent at <paramref name="sentAt"/>.</summary>
     public void Confirm(LockKind kind, bool othersWait, int callers, TimeSpan sentAt, TimeSpan now)
     {
-        _roundTrip = now - sentAt;
+        RecordRoundTrip(kind, sentAt, now);
         var confirmedUntil = sentAt + kind.LocalPassBudget;
         if (!othersWait)
         {
@@ -96,6 +96,12 @@ internal struct Turn
     }
 
     private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
+
+    private void RecordRoundTrip(LockKind kind, TimeSpan sentAt, TimeSpan now)
+    {
+        _roundTrip = now - sentAt;
+        kind.RecordRoundTrip(sentAt, now);
+    }
 
     // Replies can arrive out of order, and an older one must not shorten the budget.
     private void ExtendBudget(TimeSpan end)

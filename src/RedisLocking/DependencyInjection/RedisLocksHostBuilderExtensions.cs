@@ -11,8 +11,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Provides the recommended extension methods for setting up locks in Redis.</summary>
 public static class RedisLocksHostBuilderExtensions
 {
-    private static readonly TimeSpan DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
-
     /// <summary>
     /// Registers <see cref="ILockProvider"/>, and enables <c>[Locked]</c> and <c>[Idempotent]</c> on endpoints and MediatR requests if
     /// their packages are installed. Requests with a missing or invalid value are left to the application's validation. If an attribute
@@ -97,7 +95,7 @@ public static class RedisLocksHostBuilderExtensions
         builder.Configure<IConfiguration>((options, configuration) =>
         {
             BindSection(options, configuration);
-            options.DefaultMaxTurn = DefaultMaxTurn;
+            options.AdaptsToLatency = true;
             configure?.Invoke(options);
         });
         builder.PostConfigure<IConfiguration>((options, configuration) =>

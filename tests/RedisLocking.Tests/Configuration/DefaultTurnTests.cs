@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Tests.Configuration;
 
-/// <summary>Verifies that MaxTurn is enabled by default only where no existing application can rely on short turns.</summary>
+/// <summary>Verifies that MaxTurn and the derived LocalPassBudget are enabled by default only where no existing application can rely on short turns.</summary>
 [Tier.Unit]
 public sealed class DefaultTurnTests
 {
@@ -34,12 +34,47 @@ public sealed class DefaultTurnTests
     [Fact]
     public void AddRedisLocking_does_not_enable_MaxTurn() => GetMaxTurn(builder => builder.Services.AddRedisLocking("localhost")).ShouldBe(0);
 
-    private static double GetMaxTurn(Action<IHostApplicationBuilder> setUp)
+    [Theory]
+    [InlineData("Ttl", "10s", 20)]
+    [InlineData("LocalPassBudget", "00:00:00", 0)]
+    [InlineData("LocalPassBudget", "2ms", 2)]
+    [InlineData("LocalPassBudget", "50ms", 50)]
+    [InlineData("MaxTurn", "00:00:00", 2)]
+    [InlineData("MaxTurn", "7ms", 7)]
+    [InlineData("MaxTurn", "1s", 20)]
+    public void AddRedisLocks_lets_the_budget_grow_only_within_the_configured_limits(string option, string value, int milliseconds) =>
+        GetMaxBudget(builder =>
+        {
+            builder.Configuration[$"RedisLocking:{option}"] = value;
+            builder.AddRedisLocks();
+        }).ShouldBe(milliseconds);
+
+    [Fact]
+    public void Budget_that_is_set_in_code_is_fixed_even_with_MaxTurn() =>
+        GetMaxBudget(builder => builder.AddRedisLocks(configure: options =>
+        {
+            options.LocalPassBudget = TimeSpan.FromMilliseconds(2);
+            options.MaxTurn = TimeSpan.FromMilliseconds(25);
+        })).ShouldBe(2);
+
+    [Fact]
+    public void AddRedisLocking_uses_a_fixed_budget_even_with_MaxTurn() =>
+        GetMaxBudget(builder =>
+        {
+            builder.Services.AddRedisLocking("localhost");
+            builder.Services.Configure<RedisLockOptions>(options => options.MaxTurn = TimeSpan.FromMilliseconds(25));
+        }).ShouldBe(2);
+
+    private static double GetMaxTurn(Action<IHostApplicationBuilder> setUp) => GetOptions(setUp).EffectiveMaxTurn.TotalMilliseconds;
+
+    private static double GetMaxBudget(Action<IHostApplicationBuilder> setUp) => GetOptions(setUp).MaxLocalPassBudget.TotalMilliseconds;
+
+    private static RedisLockOptions GetOptions(Action<IHostApplicationBuilder> setUp)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration["ConnectionStrings:Redis"] = "localhost";
         setUp(builder);
         using var host = builder.Build();
-        return host.Services.GetRequiredService<IOptions<RedisLockOptions>>().Value.EffectiveMaxTurn.TotalMilliseconds;
+        return host.Services.GetRequiredService<IOptions<RedisLockOptions>>().Value;
     }
 }

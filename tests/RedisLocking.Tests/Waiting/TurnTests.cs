@@ -71,15 +71,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
     public async Task Concurrent_confirmation_reserves_a_token_for_each_caller()
     {
         await using var busy = await OpenAsync(maxTurn: 25);
-        var holder = await WaitAsync(Elsewhere, "mutex");
-        var callers = Enumerable.Range(0, 20).Select(_ => WaitAsync(busy, "mutex")).ToList();
-        await busy.UntilJoinedAsync();
-        var callsBefore = busy.Network.ScriptCalls;
-        busy.Network.HoldRequests();
-        await holder.DisposeAsync();
-        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > callsBefore, "the process polls for its handoff");
-        Time.Advance(TimeSpan.FromMilliseconds(3));
-        busy.Network.PassRequests();
+        var callers = await BeginTurnAfterHandoffAsync(busy, callerCount: 20, roundTrip: 3);
 
         var lease = (RedisLease)await callers[0];
         await Eventually.BecomesTrueAsync(() => lease.Entry.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the acquisition");
@@ -115,6 +107,38 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         await other;
     }
 
+    // The times are in milliseconds. The lock is released after the last round trip and the work.
+    [Theory]
+    [InlineData(5, 5, 9, true)]
+    [InlineData(5, 5, 10, false)] // Three round trips have elapsed since the request.
+    [InlineData(9, 9, 10, true)]
+    [InlineData(9, 9, 11, false)] // The maximum of 20 ms has elapsed.
+    [InlineData(5, 7, 8, false)] // The delayed reply doesn't extend the budget.
+    public async Task Mutex_is_passed_without_a_new_confirmation_only_within_the_derived_budget(
+        double roundTrip, double lastRoundTrip, double work, bool isPassed)
+    {
+        await using var busy = await Peer.OpenAsync(Server, Prefix, options => options.AdaptsToLatency = true, Time);
+
+        // Opening the peer measures round trips of zero, which take up to two windows of 16 calls to be replaced.
+        for (var call = 0; call < 32; call++)
+        {
+            var warmUpCallers = await RequestWithRepliesHeldAsync(busy, "mutex", callerCount: 1);
+            await DeliverGrantAsync(busy, warmUpCallers[0], roundTrip);
+            await AwaitAndReleaseAsync(warmUpCallers[0]);
+        }
+
+        var callers = await BeginTurnAfterHandoffAsync(busy, callerCount: 2, lastRoundTrip);
+        var first = (RedisLease)await callers[0];
+
+        // Any new confirmation finds the lock missing, which prevents the pass.
+        await Server.CliAsync("DEL", Key);
+        Time.Advance(TimeSpan.FromMilliseconds(work));
+
+        (await first.ReleaseAsync().WithTestTimeout()).ShouldBe(isPassed);
+        await using var second = (RedisLease)await callers[1];
+        (second.Entry == first.Entry).ShouldBe(isPassed);
+    }
+
     private static bool HasPendingTokenRequest(LockEntry entry) =>
         entry.Owner is PermitCoordinator permit ? permit.HasPendingTokenRequest : entry.Tokens.HasPendingRequest;
 
@@ -128,10 +152,25 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         return callers;
     }
 
-    private async Task<List<Task<ILockLease>>> RequestWithRepliesHeldAsync(Peer peer, string kind)
+    /// <summary>Hands a mutex from the other process to the callers. The poll that acquires it reserves a fencing token for each of them.</summary>
+    private async Task<List<Task<ILockLease>>> BeginTurnAfterHandoffAsync(Peer peer, int callerCount, double roundTrip)
+    {
+        var holder = await WaitAsync(Elsewhere, "mutex");
+        var callers = Enumerable.Range(0, callerCount).Select(_ => WaitAsync(peer, "mutex")).ToList();
+        await peer.UntilJoinedAsync();
+        var callsBefore = peer.Network.ScriptCalls;
+        peer.Network.HoldRequests();
+        await holder.DisposeAsync();
+        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > callsBefore, "the process polls for its handoff");
+        Time.Advance(TimeSpan.FromMilliseconds(roundTrip));
+        peer.Network.PassRequests();
+        return callers;
+    }
+
+    private async Task<List<Task<ILockLease>>> RequestWithRepliesHeldAsync(Peer peer, string kind, int callerCount = CallerCount)
     {
         peer.Network.HoldReplies();
-        List<Task<ILockLease>> callers = [.. Enumerable.Range(0, CallerCount).Select(_ => WaitAsync(peer, kind))];
+        List<Task<ILockLease>> callers = [.. Enumerable.Range(0, callerCount).Select(_ => WaitAsync(peer, kind))];
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the lock");
         return callers;
     }
