@@ -64,7 +64,7 @@ internal sealed class FencingTokenChecker(Run run)
             return false;
 
         var previous = run.Checks.Tenures.FindLast(tenure => tenure.ReleaseStartedAt is not null && tenure.Parts.Any(part => part.Entry == entry));
-        return previous is null || previous.ReleaseStartedAt <= lostAt + run.Scenario.LocalPassBudget;
+        return previous is null || previous.ReleaseStartedAt <= lostAt + BudgetLimit.GetForRun(run.Scenario);
     }
 
     private static long GetCounterLead(Server server) =>

@@ -48,7 +48,7 @@ internal sealed class ReleaseChecker(Run run)
 
     // A release that passes the lock within the process relies on a confirmation that is up to LocalPassBudget old.
     private bool WasReleasedWithinBudgetOfLoss(Tenure tenure, RedisLease part) =>
-        run.History.GetLossTime(part.Entry) is { } lostAt && tenure.ReleaseStartedAt <= lostAt + run.Scenario.LocalPassBudget;
+        run.History.GetLossTime(part.Entry) is { } lostAt && tenure.ReleaseStartedAt <= lostAt + BudgetLimit.GetForRun(run.Scenario);
 
     // A promoted replica can hand the lock to the same ID again. Until the message of that handoff arrives, a release can return true.
     private bool MayBeUnawareOfSecondHandoff(Tenure tenure, RedisLease part)

@@ -25,7 +25,7 @@ internal sealed class TurnChecker(Run run)
         _entries[lease.Entry] = (tenures.First, granted);
         if (tenures.Last.ReleaseStartedAt is not { } passedAt)
             return;
-        if (!granted.Process.CompletedCalls.Exists(call => Confirms(call, lease.Entry, passedAt)))
+        if (!granted.Process.CompletedCalls.Exists(call => Confirms(granted.Process, call, lease.Entry, passedAt)))
         {
             throw new InvariantViolationException(
                 $"a lock is passed only after a recent confirmation: {granted.Attempt.Worker.Name} received an unconfirmed lock");
@@ -37,10 +37,12 @@ internal sealed class TurnChecker(Run run)
     }
 
     // A reply confirms only the entries that its request refers to, as of the time the request was sent.
-    private bool Confirms(CompletedCall completed, LockEntry entry, TimeSpan releasedAt)
+    private bool Confirms(Process process, CompletedCall completed, LockEntry entry, TimeSpan releasedAt)
     {
-        var isRecent = completed.SentAt + Scenario.LocalPassBudget >= releasedAt;
-        if (!isRecent || !completed.Call.Ids.Any(argument => SimulatedLeaseId.FromArgument(argument) == entry.Id))
+        var isRecent = completed.SentAt + BudgetLimit.GetForRun(Scenario) >= releasedAt;
+        if (!isRecent || !completed.Call.RefersTo(entry.Id))
+            return false;
+        if (completed.SentAt + BudgetLimit.GetForConfirmation(Scenario, process, completed, entry) < releasedAt)
             return false;
 
         var isInRedis = HolderChecker.GetExpiration(run, entry.Keys.Lock, entry.Id) is not null;

@@ -20,6 +20,8 @@ internal sealed record Call(RedisScript? Script, string[] Keys, string[] Argumen
     // Omit the ID of a response's writer, which is random, because a seed must reproduce its trace.
     private string[] TracedArguments => Script?.Operation == "keep" ? Arguments[..4] : Arguments;
 
+    public bool RefersTo(string leaseId) => Ids.Any(argument => SimulatedLeaseId.FromArgument(argument) == leaseId);
+
     public override string ToString() =>
         $"{Name} {string.Join(' ', TracedArguments.Where(argument => !argument.StartsWith("locks:", StringComparison.Ordinal)))}";
 }

@@ -175,11 +175,14 @@ internal sealed class Process
             RestartHoldOff = scenario.HoldOff,
             ReleaseInBackground = scenario.ReleasesInBackground,
             OperationDeadline = scenario.OperationDeadline,
-            LocalPassBudget = scenario.LocalPassBudget,
+            AdaptsToLatency = scenario.DerivesBudget && !IsOlderVersion,
             MaxTurn = IsOlderVersion ? null : scenario.MaxTurn,
             MaxOutage = scenario.MaxOutage,
             Deadlocks = { Detect = false },
         };
+        if (!scenario.DerivesBudget)
+            options.LocalPassBudget = scenario.LocalPassBudget;
+
         return new ProviderSetup(options, time, loggerFactory: null, meterFactory: null)
         {
             Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlderVersion ? 'x' : 'o')}{Name}")

@@ -32,12 +32,13 @@ internal sealed class Scenario
         FillsMemory = seed % 50 == 25;
         PassesPermits = seed % 50 == 10;
         LosesPermits = seed % 100 == 30;
+        DerivesBudget = seed % 100 == 40;
 
         // Choose the workload and the features that it uses.
         Load = ChooseLoad();
         var upgrades = Load == Load.Upgrading;
         var needsMultiplePermits = PassesPermits || LosesPermits;
-        IsQuorum = !upgrades && !StallsHandoffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
+        IsQuorum = !upgrades && !StallsHandoffs && !FillsMemory && !needsMultiplePermits && !DerivesBudget && dice.Chance(0.12);
         Permits = ChoosePermits();
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasModeChanges = upgrades || (HasReaders && dice.Chance(0.5));
@@ -83,6 +84,11 @@ internal sealed class Scenario
     /// another.
     /// </summary>
     public bool LosesPermits { get; }
+
+    /// <summary>
+    /// Gets a value indicating whether the providers derive their budget from the round trip, in which case <see cref="LocalPassBudget"/> is its minimum.
+    /// </summary>
+    public bool DerivesBudget { get; }
 
     /// <summary>Gets a value indicating whether the memory limit is the only fault. Permits must survive it.</summary>
     public bool FillsMemory { get; }
@@ -190,7 +196,7 @@ internal sealed class Scenario
             return Load.Patient;
         if (FillsMemory)
             return Load.Few;
-        if (LosesPermits)
+        if (LosesPermits || DerivesBudget)
             return Load.Saturated;
         if (PassesPermits)
             return Load.Crowded;
@@ -236,6 +242,7 @@ internal sealed class Scenario
 
     private TimeSpan ChooseLocalPassBudget(Dice secondDice) => TimeSpan.FromMilliseconds(Load switch
     {
+        _ when DerivesBudget => 2,
         Load.Backlog => 0.005,
         Load.Saturated => secondDice.OneOf(2, 30, 500),
         _ when PassesPermits => 500,
@@ -244,6 +251,7 @@ internal sealed class Scenario
 
     private TimeSpan ChooseLatency() => TimeSpan.FromMilliseconds(Load switch
     {
+        _ when DerivesBudget => _dice.OneOf(2, 5, 20),
         Load.Herd => 20,
         Load.Backlog => 0.002,
         _ => _dice.OneOf(0.2, 2, 20),
@@ -252,6 +260,7 @@ internal sealed class Scenario
     private Fault[] ChoosePossibleFaults(Dice secondDice) => Load switch
     {
         _ when StallsHandoffs => [Fault.Pause],
+        _ when DerivesBudget => secondDice.OneOf<Fault[]>([], [Fault.Late], [Fault.Pause], [Fault.Flush], [Fault.Failover, Fault.Late]),
         Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
         _ when PassesPermits => [Fault.Late],
         _ when FillsMemory => [Fault.FullMemory],
@@ -280,7 +289,7 @@ internal enum Load
     /// <summary>More workers with short hold times, so that some waiters have no queue entry in Redis and locks are passed within a process.</summary>
     Crowded,
 
-    /// <summary>Many workers in one process keep a semaphore busy with short hold times, so that multiple permits are passed concurrently.</summary>
+    /// <summary>Many workers in one process keep a lock busy with short hold times. For a semaphore, multiple permits are passed concurrently.</summary>
     Saturated,
 
     /// <summary>Hold times are long and waits are infinite, so that waiters stop polling and rely on messages.</summary>

@@ -16,7 +16,7 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
 
     private bool IsImpatient => Scenario.Load == Load.Impatient;
 
-    private bool KeepsSemaphoreBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
+    private bool KeepsLockBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
 
     public int ChooseRoundCount() => Scenario.Load switch
     {
@@ -29,7 +29,7 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
 
     public TimeSpan ChooseRestTime()
     {
-        if (Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy)
+        if (Scenario.Load is Load.Herd or Load.Backlog || KeepsLockBusy)
             return TimeSpan.Zero;
 
         var skipProbability = IsCrowded || IsImpatient ? 0.8 : 0.5;
