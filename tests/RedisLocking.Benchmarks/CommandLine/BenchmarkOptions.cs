@@ -6,6 +6,12 @@ internal sealed record BenchmarkOptions
     /// <summary>Gets the names of the scenarios to run.</summary>
     public IReadOnlyList<string> Scenarios { get; init; } = [];
 
+    /// <summary>Gets the title of the only case to run, or null to run all cases.</summary>
+    public string? Case { get; init; }
+
+    /// <summary>Gets the time that the network cases add to each round trip.</summary>
+    public TimeSpan Latency { get; init; } = TimeSpan.FromMilliseconds(1);
+
     /// <summary>Gets the Redis endpoint as <c>HOST:PORT</c>, or null to start a private server.</summary>
     public string? Redis { get; init; }
 
@@ -25,6 +31,8 @@ internal sealed record BenchmarkOptions
     public bool Quick { get; init; }
 
     public bool Help { get; init; }
+
+    public bool IncludesCase(string title) => Case is null || Case == title;
 }
 
 /// <summary>The exception that is thrown when the command line is invalid.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Scenarios;
 
 namespace RedisLocking.Benchmarks.CommandLine;
@@ -9,6 +10,9 @@ internal static class CommandLineParser
     private const string All = "all";
     private const int MaxRounds = 100;
     private const int MaxWorkers = 4096;
+    private const int MaxLatencyMilliseconds = 100;
+
+    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
@@ -19,6 +23,8 @@ internal static class CommandLineParser
         {string.Join(Environment.NewLine, scenarios.Select(FormatScenario))}
 
           --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
+          --case TITLE       run only the case with this title, in {string.Join(", ", ScenariosWithCaseFilter)}
+          --latency MS       time added to a round trip in network cases    (1 to 100, default 1)
           --rounds N         number of rounds for each participant          (1 to 100, default 4)
           --workers N,N,…    concurrency levels (1 to 4096 each), in pair, request and service (default 1,64) and refuse (default 1)
           --quick            shorter rounds: shows that everything runs, not how fast
@@ -39,6 +45,8 @@ internal static class CommandLineParser
             options = argument switch
             {
                 "--redis" => options with { Redis = ReadEndpoint(argument, remaining) },
+                "--case" => options with { Case = ReadValue(argument, remaining) },
+                "--latency" => options with { Latency = ParseLatency(argument, ReadValue(argument, remaining)) },
                 "--rounds" => options with { Rounds = ParseNumber(argument, ReadValue(argument, remaining), MaxRounds) },
                 "--workers" => options with { Workers = ParseWorkers(argument, ReadValue(argument, remaining)) },
                 "--quick" => options with { Quick = true },
@@ -53,8 +61,22 @@ internal static class CommandLineParser
 
         if (options.Scenarios.Count == 0 && !options.Help)
             throw new UsageException($"Specify a scenario, or '{All}'.");
+        ValidateCombination(options, hasLatency: arguments.Contains("--latency"));
         return options;
     }
+
+    private static void ValidateCombination(BenchmarkOptions options, bool hasLatency)
+    {
+        var hasCase = options.Case is not null;
+        if (hasCase && options.Scenarios.Except(ScenariosWithCaseFilter).Any())
+            throw new UsageException($"--case supports only these scenarios: {string.Join(", ", ScenariosWithCaseFilter)}.");
+        if (options.Page is not null && (hasCase || hasLatency))
+            throw new UsageException("--page records all cases at the default latency, so it cannot be combined with --case or --latency.");
+        if (hasLatency && options.Redis is { } endpoint && !LatencyProxy.IsLocal(endpoint))
+            throw new UsageException("--latency requires a Redis server on localhost or 127.0.0.1.");
+    }
+
+    private static TimeSpan ParseLatency(string option, string text) => TimeSpan.FromMilliseconds(ParseNumber(option, text, MaxLatencyMilliseconds));
 
     private static string FormatScenario(IScenario scenario) =>
         $"  {scenario.Name,-12}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}";

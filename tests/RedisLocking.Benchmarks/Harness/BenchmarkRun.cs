@@ -20,7 +20,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         Options = options;
         _privateServer = privateServer;
         Endpoint = options.Redis ?? privateServer!.Endpoint;
-        Network = LatencyProxy.TryStart(Endpoint);
+        Network = LatencyProxy.TryStart(Endpoint, options.Latency);
         Stop = stop;
         KeyPrefix = privateServer is null ? $"bench-{RandomNumberGenerator.GetHexString(8, lowercase: true)}" : "locks";
     }
@@ -30,7 +30,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     /// <summary>Gets the Redis endpoint as <c>host:port</c>.</summary>
     public string Endpoint { get; }
 
-    /// <summary>Gets a proxy that adds 1 ms of latency to the server, or null if the server is remote.</summary>
+    /// <summary>Gets a proxy that adds latency to the server, or null if the server is remote.</summary>
     public LatencyProxy? Network { get; }
 
     /// <summary>Gets the key prefix. A private server uses the default prefix, so that keys have a realistic length.</summary>

@@ -6,21 +6,22 @@ using System.Net.Sockets;
 namespace RedisLocking.Benchmarks.Harness;
 
 /// <summary>
-/// Adds 1 ms to each round trip to a local server. Only requests are delayed, which clients can't distinguish from half the delay in each
+/// Adds latency to each round trip to a local server. Only requests are delayed, which clients can't distinguish from half the delay in each
 /// direction. Unlike the test proxy, it keeps reading during a delay, so calls overlap as on a real network. It uses no thread pool threads.
 /// </summary>
 internal sealed class LatencyProxy : IDisposable
 {
     private const int BufferSize = 16 * 1024;
 
-    private readonly DelayLine<(Socket To, byte[] Buffer, int Length)> _toServer = new(TimeSpan.FromMilliseconds(1), Deliver);
+    private readonly DelayLine<(Socket To, byte[] Buffer, int Length)> _toServer;
     private readonly Socket _listener = CreateSocket();
     private readonly ConcurrentBag<Socket> _sockets = [];
     private readonly ConcurrentBag<Thread> _readers = [];
     private readonly Thread _accepting;
 
-    private LatencyProxy(int serverPort)
+    private LatencyProxy(int serverPort, TimeSpan latency)
     {
+        _toServer = new(latency, Deliver);
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen();
         Endpoint = $"{_listener.LocalEndPoint}";
@@ -30,16 +31,16 @@ internal sealed class LatencyProxy : IDisposable
     /// <summary>Gets the proxy's endpoint as <c>127.0.0.1:port</c>.</summary>
     public string Endpoint { get; }
 
+    public static bool IsLocal(string endpoint) => endpoint[..endpoint.LastIndexOf(':')] is "localhost" or "127.0.0.1";
+
     /// <summary>Starts the proxy. Returns null for a remote server, which already has network latency.</summary>
-    public static LatencyProxy? TryStart(string endpoint)
+    public static LatencyProxy? TryStart(string endpoint, TimeSpan latency)
     {
-        var colon = endpoint.LastIndexOf(':');
-        var isLocal = endpoint[..colon] is "localhost" or "127.0.0.1";
-        if (!isLocal)
+        if (!IsLocal(endpoint))
             return null;
 
-        var port = int.Parse(endpoint[(colon + 1)..]);
-        return new LatencyProxy(port);
+        var port = int.Parse(endpoint[(endpoint.LastIndexOf(':') + 1)..]);
+        return new LatencyProxy(port, latency);
     }
 
     public void Dispose()

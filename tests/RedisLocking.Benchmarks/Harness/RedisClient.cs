@@ -29,8 +29,8 @@ internal sealed class RedisClient : IAsyncDisposable
     /// <summary>Creates a lock provider on this connection, which the baselines also use.</summary>
     public RedisLockProvider CreateProvider(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
     {
-        // MaxTurn has the value that AddRedisLocks uses.
-        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, MaxTurn = TimeSpan.FromMilliseconds(25) };
+        // Use the same defaults as AddRedisLocks.
+        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptsToLatency = true };
         configure?.Invoke(options);
         return new RedisLockProvider(Connection, options, time);
     }

@@ -18,6 +18,11 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
     private readonly RedLockParticipant _redLockWithShortPauses = new(redis.Connection, keyPrefix, hasShortPauses: true);
     private readonly RedisLockProvider _locksWithShortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
+    private readonly RedisLockProvider _locksWithFixedBudget = redis.CreateProvider(keyPrefix, configure: options =>
+    {
+        options.LocalPassBudget = TimeSpan.FromMilliseconds(2);
+        options.MaxTurn = TimeSpan.FromMilliseconds(25);
+    });
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);
@@ -26,6 +31,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     {
         (RedisLockingParticipant.Title, _) => new RedisLockingParticipant(locks, kind),
         (RedisLockingParticipant.ShortTurnsTitle, _) => new RedisLockingParticipant(_locksWithShortTurns, kind),
+        (RedisLockingParticipant.FixedBudgetTitle, _) => new RedisLockingParticipant(_locksWithFixedBudget, kind),
         (DistributedLockParticipant.Title, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: false),
         (DistributedLockParticipant.ShortPausesTitle, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: true),
         (RedLockParticipant.Title, LockKind.Mutex) => _redLock,
@@ -34,10 +40,11 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
         _ => throw new NotSupportedException($"No participant '{title}' has the kind {kind}."),
     };
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _redLock.Dispose();
         _redLockWithShortPauses.Dispose();
-        return _locksWithShortTurns.DisposeAsync();
+        await _locksWithShortTurns.DisposeAsync();
+        await _locksWithFixedBudget.DisposeAsync();
     }
 }

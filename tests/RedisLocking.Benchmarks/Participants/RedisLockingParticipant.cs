@@ -8,6 +8,7 @@ internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind
 {
     public const string Title = "RedisLocking";
     public const string ShortTurnsTitle = "RedisLocking, MaxTurn = 0";
+    public const string FixedBudgetTitle = "RedisLocking, 2 ms budget";
 
     public string Name { get; init; } = Title;
 

@@ -37,29 +37,39 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     {
         await using var redis = await run.ConnectAsync();
         var turnDuration = run.GetTurnDuration(seconds: 1, quickSeconds: 0.3);
-        var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turnDuration);
+        var cases = GetCases(run).Where(contentionCase => run.Options.IncludesCase(contentionCase.Title));
+        foreach (var endpointCases in cases.GroupBy(contentionCase => contentionCase.Endpoint))
+        {
+            var contention = new Contention(await run.ConnectSharedWorkersAsync(endpointCases.Key), redis, turnDuration);
+            foreach (var contentionCase in endpointCases)
+                yield return await MeasureAsync(run, contention, contentionCase);
+        }
+    }
+
+    private IEnumerable<ContentionCase> GetCases(BenchmarkRun run)
+    {
         string[] allParticipants = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
         int[] waitersByProcess = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
-        yield return await MeasureAsync(run, "1 process", allParticipants, local, [Waiters]);
-        yield return await MeasureAsync(run, $"{Processes} processes", allParticipants, local, waitersByProcess);
+        yield return new("1 process", allParticipants, run.Endpoint, [Waiters]);
+        yield return new($"{Processes} processes", allParticipants, run.Endpoint, waitersByProcess);
 
         // This is the worst case for a queue: every handoff crosses processes, whereas in another library the holder reacquires immediately.
         if (this == Mutex)
-            yield return await MeasureAsync(run, $"{Processes} processes, 1 waiter each", ClosestCompetitors, local, [.. Enumerable.Repeat(1, Processes)]);
+            yield return new($"{Processes} processes, 1 waiter each", ClosestCompetitors, run.Endpoint, [.. Enumerable.Repeat(1, Processes)]);
 
-        if (run.Network is null)
+        if (run.Network?.Endpoint is not { } remote)
             yield break;
-        var remote = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turnDuration);
-        yield return await MeasureAsync(run, $"{Processes} processes, network, work", allParticipants, remote, waitersByProcess, Work);
+        string[] withFixedBudget = [allParticipants[0], RedisLockingParticipant.FixedBudgetTitle, .. allParticipants.Skip(1)];
+        yield return new($"{Processes} processes, network, work", withFixedBudget, remote, waitersByProcess, Work);
         if (this != Mutex)
             yield break;
-        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, waitersByProcess, 10 * Work);
-        yield return await MeasureAsync(run, "16 waiters against 1, network, work", ClosestCompetitors, remote, [16, 1], Work);
+        yield return new($"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, waitersByProcess, 10 * Work);
+        yield return new("16 waiters against 1, network, work", ClosestCompetitors, remote, [16, 1], Work);
     }
 
-    private async Task<Measurement> MeasureAsync(
-        BenchmarkRun run, string title, string[] compared, Contention contention, int[] waiters, TimeSpan work = default)
+    private async Task<Measurement> MeasureAsync(BenchmarkRun run, Contention contention, ContentionCase contentionCase)
     {
+        var (title, compared, _, waiters, work) = contentionCase;
         var rounds = await run.AlternateAsync([.. compared.Select(CreateTurn)]);
         var measurement = new Measurement(Name, title, "grants/s");
         foreach (var (participant, results) in compared.Zip(rounds))
@@ -83,4 +93,6 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         if (holds.Length > 0)
             yield return ("work ms", holds.Median(hold => Stopwatch.GetElapsedTime(hold.From, hold.Until).TotalMilliseconds));
     }
+
+    private sealed record ContentionCase(string Title, string[] Participants, string Endpoint, int[] WaitersByProcess, TimeSpan HoldTime = default);
 }

@@ -32,7 +32,7 @@ internal sealed class HistoryScenario : IScenario
 
         if (run.Network is null)
             yield break;
-        using var etcdProxy = etcd is null ? null : LatencyProxy.TryStart(etcd.Address.Authority);
+        using var etcdProxy = etcd is null ? null : LatencyProxy.TryStart(etcd.Address.Authority, run.Options.Latency);
         var etcdProxyAddress = etcdProxy is null ? null : new Uri($"http://{etcdProxy.Endpoint}");
         yield return await WatchDelays.MeasureAsync(run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, etcdProxyAddress);
     }

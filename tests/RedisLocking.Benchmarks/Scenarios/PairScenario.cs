@@ -38,8 +38,8 @@ internal sealed class PairScenario : IScenario
         ];
         foreach (var (title, participants) in cases)
         {
-            foreach (var workers in run.Options.Workers ?? DefaultWorkers)
-                yield return await CompareAsync(run, title, workers, participants);
+            await foreach (var measurement in CompareAsync(run, title, participants))
+                yield return measurement;
         }
     }
 
@@ -55,13 +55,18 @@ internal sealed class PairScenario : IScenario
             set.Get(RedisLockingParticipant.Title), set.Get(DistributedLockParticipant.Title), set.Get(RedLockParticipant.Title),
             new UnawaitedReleaseParticipant(redis.Database, run.KeyPrefix),
         ];
-        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
-            yield return await CompareAsync(run, "mutex, network", workers, participants);
+        await foreach (var measurement in CompareAsync(run, "mutex, network", participants))
+            yield return measurement;
     }
 
-    private Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, IParticipant[] participants)
+    private async IAsyncEnumerable<Measurement> CompareAsync(BenchmarkRun run, string titlePrefix, IParticipant[] participants)
     {
-        var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
-        return FreeLocks.CompareAsync(run, new Measurement(Name, $"{title}, {concurrency}", "pairs/s"), workers, participants);
+        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
+        {
+            var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
+            var title = $"{titlePrefix}, {concurrency}";
+            if (run.Options.IncludesCase(title))
+                yield return await FreeLocks.CompareAsync(run, new Measurement(Name, title, "pairs/s"), workers, participants);
+        }
     }
 }

@@ -46,6 +46,12 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
                 report.Add(measurement);
             }
 
+            if (measurements.Count == 0 && run.Options.Case is { } title)
+            {
+                await progress.WriteLineAsync($"{scenario.Name} has no case '{title}'. Specify a title from the first column of its results.");
+                return false;
+            }
+
             page?.Save(scenario.Name, measurements, description);
             return true;
         }
