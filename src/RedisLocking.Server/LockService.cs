@@ -120,6 +120,7 @@ internal static class LockService
         services.AddSingleton<UnusedLeaseReleaser>();
         services.AddSingleton<AcquireHandler>();
         services.AddSingleton<IdempotentRelease>();
+        services.AddLockObserver<RateLimitExemptions>();
         services.AddSingleton<ForcedReleases>();
         services.AddSingleton<LeaderStream>();
         services.AddSingleton<ChangeStream>();
@@ -217,7 +218,8 @@ internal static class LockService
             app.UsePathBase(path.TrimEnd('/'));
         app.UseRouting();
         app.UseAuthentication();
-        app.UseRateLimiter();
+        var exemptions = app.Services.GetRequiredService<RateLimitExemptions>();
+        app.UseWhen(context => !exemptions.TryExempt(context), limited => limited.UseRateLimiter());
         app.UseAuthorization();
         app.Use(app.Services.GetRequiredService<CrossOriginGuard>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<UnreadInput>().InvokeAsync);

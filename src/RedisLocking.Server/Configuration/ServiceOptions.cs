@@ -13,8 +13,8 @@ internal sealed class ServiceOptions
     /// <value>From 1 to 100,000. The default is 10,000. Additional requests get 429, as do requests that exceed the memory limit for waiters.</value>
     public int MaxWaiting { get; set; } = 10_000;
 
-    /// <summary>Gets or sets how many requests per second each API key can send to this service instance. Callers without a key get 1% of that.</summary>
-    /// <value>From 1 to 1,000,000. The default is 10,000. Additional requests are rejected with 429.</value>
+    /// <summary>Gets or sets how many requests per second each API key can send to this service instance.</summary>
+    /// <value>From 1 to 1,000,000. The default is 10,000. Additional requests are rejected with 429. Renewals and releases of held leases are exempt.</value>
     public int RequestsPerSecond { get; set; } = 10_000;
 
     /// <summary>

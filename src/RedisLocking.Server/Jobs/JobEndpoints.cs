@@ -35,7 +35,7 @@ internal static class JobEndpoints
             .WithSummary("Starts an attempt to run an occurrence, unless it must not run.").WithDescription("A retry of the request receives the same attempt.")
             .Accepts<BeginJobBody>("application/json").Produces<JobStartAnswer>()
             .ProducesProblems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
-        leaseRoutes.MapPost("/complete", CompleteAsync).WithName("completeJob")
+        leaseRoutes.MapPost("/complete", CompleteAsync).WithName("completeJob").WithMetadata(RateLimitExemptions.ForHolders)
             .WithSummary("Records an occurrence as complete, if the lease still holds the mutex.")
             .WithDescription("After a `503`, retry while the lease is valid.")
             .Accepts<OccurrenceBody>("application/json").Produces(StatusCodes.Status204NoContent)

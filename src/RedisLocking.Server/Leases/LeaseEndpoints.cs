@@ -14,8 +14,9 @@ internal static class LeaseEndpoints
         leases.MapGet("", CheckAsync).WithName("getLease").WithSummary("Returns the remaining time of a lease.").Produces<LeaseAnswer>();
         leases.MapPut("", RenewAsync).WithName("renewLease").WithSummary("Renews a lease, which resets its TTL.")
             .WithDescription("A `410` is final: stop the work, because another caller might hold the lock. After a `503`, retry until the TTL has elapsed.")
-            .Produces<LeaseAnswer>();
-        leases.MapDelete("", ReleaseAsync).WithName("releaseLease").WithSummary("Releases a lease.").Produces(StatusCodes.Status204NoContent);
+            .WithMetadata(RateLimitExemptions.ForHolders).Produces<LeaseAnswer>();
+        leases.MapDelete("", ReleaseAsync).WithName("releaseLease").WithSummary("Releases a lease.")
+            .WithMetadata(RateLimitExemptions.ForHolders).Produces(StatusCodes.Status204NoContent);
     }
 
     private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
@@ -54,20 +55,19 @@ internal static class LeaseEndpoints
     /// <param name="lease">The handle.</param>
     /// <param name="errorMessage">The error message for an invalid handle, which specifies where the request contains the handle.</param>
     /// <exception cref="ProblemException">The handle is invalid.</exception>
-    public static IDetachedLease Attach(ILockProvider locks, string lease, string errorMessage = "The path does not end with the handle of a lease.")
+    public static IDetachedLease Attach(ILockProvider locks, string lease, string errorMessage = "The path does not end with the handle of a lease.") =>
+        TryAttach(locks, lease) ?? throw ProblemException.BadRequest($"{errorMessage} It might have been truncated or modified.");
+
+    /// <summary>Returns the lease that a handle refers to, or null if the handle is malformed.</summary>
+    public static IDetachedLease? TryAttach(ILockProvider locks, string lease)
     {
         try
         {
-            if (!LeaseHandle.TryParse(lease, provider: null, out var handle))
-                throw CreateInvalidHandleException(errorMessage);
-            return locks.Attach(handle);
+            return LeaseHandle.TryParse(lease, provider: null, out var handle) ? locks.Attach(handle) : null;
         }
         catch (ArgumentException)
         {
-            throw CreateInvalidHandleException(errorMessage);
+            return null;
         }
     }
-
-    private static ProblemException CreateInvalidHandleException(string errorMessage) =>
-        ProblemException.BadRequest($"{errorMessage} It might have been truncated or modified.");
 }
