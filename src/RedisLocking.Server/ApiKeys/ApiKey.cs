@@ -12,7 +12,10 @@ internal sealed class ApiKey
 
     private readonly byte[] _hash;
 
-    public ApiKey(ApiKeyOptions options)
+    /// <summary>Creates a key from validated options.</summary>
+    /// <param name="options">The options.</param>
+    /// <param name="previousKeys">The keys that were accepted before the key file was reloaded.</param>
+    public ApiKey(ApiKeyOptions options, IEnumerable<ApiKey> previousKeys)
     {
         if (!TryReadHash(options.Hash, out var hash))
             throw new ArgumentException("The key's options were not validated.", nameof(options));
@@ -21,6 +24,10 @@ internal sealed class ApiKey
         Name = options.Name!;
         IsRestricted = options.Prefixes.Count > 0;
         Principal = CallerClaims.CreatePrincipal(options.Name!, options.Scopes, options.Prefixes);
+
+        // If the key has lost no permission, its open requests continue, and a later reload must still be able to cancel them.
+        var previous = FindSameKey(previousKeys);
+        Revocation = previous is not null && Principal.HasAllPermissionsOf(previous.Principal) ? previous.Revocation : new KeyRevocation();
     }
 
     /// <summary>Gets the name of the key.</summary>
@@ -31,6 +38,17 @@ internal sealed class ApiKey
 
     /// <summary>Gets the principal of a caller that uses this key.</summary>
     public ClaimsPrincipal Principal { get; }
+
+    /// <summary>Gets the signal that cancels the open requests of this key.</summary>
+    public KeyRevocation Revocation { get; }
+
+    /// <summary>Cancels the open requests of this key if it's missing from <paramref name="newKeys"/> or has lost a permission.</summary>
+    public void RevokeIfRemovedOrNarrowed(IEnumerable<ApiKey> newKeys)
+    {
+        var replacement = FindSameKey(newKeys);
+        if (replacement?.Revocation != Revocation)
+            Revocation.Revoke(replacement?.Principal);
+    }
 
     /// <summary>Determines whether <paramref name="digest"/> is the hash of this key. The comparison takes constant time.</summary>
     public bool Matches(ReadOnlySpan<byte> digest) => CryptographicOperations.FixedTimeEquals(_hash, digest);
@@ -50,6 +68,9 @@ internal sealed class ApiKey
 
     /// <summary>Returns warnings for settings that are valid but probably unintended.</summary>
     public static IEnumerable<string> FindWarnings(IEnumerable<ApiKeyOptions> keys) => keys.SelectMany(FindWarnings);
+
+    // If multiple entries have the same hash, authentication uses the last one.
+    private ApiKey? FindSameKey(IEnumerable<ApiKey> keys) => keys.LastOrDefault(key => key._hash.AsSpan().SequenceEqual(_hash));
 
     private static IEnumerable<string> FindDuplicateNames(IEnumerable<ApiKeyOptions> keys) => keys
         .GroupBy(key => key.Name, StringComparer.Ordinal)

@@ -28,9 +28,11 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
             return AuthenticateResult.Success(new AuthenticationTicket(CallerClaims.Anonymous, SchemeName));
         if (!TryReadKey(Request, out var key))
             return AuthenticateResult.NoResult();
-        return keys.Find(key) is { } caller
-            ? AuthenticateResult.Success(new AuthenticationTicket(caller, SchemeName))
-            : AuthenticateResult.Fail("The API key is unknown.");
+        if (keys.Find(key) is not { } apiKey)
+            return AuthenticateResult.Fail("The API key is unknown.");
+
+        Context.Features.Set(apiKey.Revocation);
+        return AuthenticateResult.Success(new AuthenticationTicket(apiKey.Principal, SchemeName));
     }
 
     /// <summary>Determines whether the request contains an API key, even an unknown one.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Options;
@@ -18,7 +17,7 @@ internal sealed class ApiKeyRing
     {
         _options = options.Value;
         _keyOptions = _options.ApiKeys;
-        _keys = [.. _keyOptions.Select(key => new ApiKey(key))];
+        _keys = [.. _keyOptions.Select(key => new ApiKey(key, previousKeys: []))];
         if (_options.ApiKeysFile is { Length: > 0 } file)
             _ = TryReplace(KeysFile.Read(file)); // A failure is available in Error.
 
@@ -49,22 +48,27 @@ internal sealed class ApiKeyRing
             return false;
         _fileText = file.Text;
         _keyOptions = newKeys;
-        _keys = [.. newKeys.Select(key => new ApiKey(key))];
+        var previousKeys = _keys;
+        _keys = [.. newKeys.Select(key => new ApiKey(key, previousKeys))];
+
+        // Revoke after the replacement, so that a client that reconnects immediately is authenticated with the new keys.
+        foreach (var previous in previousKeys)
+            previous.RevokeIfRemovedOrNarrowed(_keys);
         return true;
     }
 
-    /// <summary>Returns the principal of an API key, or null if the key is unknown.</summary>
-    public ClaimsPrincipal? Find(string key)
+    /// <summary>Returns the entry of an API key, or null if the key is unknown.</summary>
+    public ApiKey? Find(string key)
     {
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(key), digest);
 
         // Compare all keys, so that the response time doesn't reveal which one matched.
-        ClaimsPrincipal? found = null;
+        ApiKey? found = null;
         foreach (var candidate in _keys)
         {
             if (candidate.Matches(digest))
-                found = candidate.Principal;
+                found = candidate;
         }
 
         return found;

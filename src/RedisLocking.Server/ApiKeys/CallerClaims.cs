@@ -28,6 +28,14 @@ internal static class CallerClaims
     /// <summary>Determines whether the caller is restricted to names with certain prefixes.</summary>
     public static bool IsRestricted(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);
 
+    /// <summary>Determines whether the caller is allowed to use every scope and name that <paramref name="other"/> can use.</summary>
+    public static bool HasAllPermissionsOf(this ClaimsPrincipal caller, ClaimsPrincipal other)
+    {
+        var hasAllScopes = other.FindAll(Scope).All(scope => caller.HasClaim(Scope, scope.Value));
+        var hasAllNames = other.IsRestricted() ? other.FindAll(Prefix).All(prefix => caller.CanAccess(prefix.Value)) : !caller.IsRestricted();
+        return hasAllScopes && hasAllNames;
+    }
+
     /// <summary>Determines whether the caller is allowed to use a name.</summary>
     public static bool CanAccess(this ClaimsPrincipal caller, string name)
     {

@@ -3,7 +3,6 @@ using RedisLocking.Optimistic;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Limits;
-using RedisLocking.Server.Problems;
 using RedisLocking.Server.Streaming;
 using RedisLocking.Server.Values;
 
@@ -22,7 +21,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             return waiterLimit.Reject(context);
         try
         {
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
+            using var cancellation = waiterLimit.CreateCancellation(context);
             var history = (IRangeHistory)store.History;
             if (after is not { } start)
                 start = await GetCurrentPositionAsync(cancellation.Token);
@@ -40,7 +39,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return ServiceProblems.ShuttingDown(context);
+            return WaiterLimit.CreateCanceledResponse(context);
         }
 
         return TypedResults.Empty;

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Limits;
-using RedisLocking.Server.Problems;
 using RedisLocking.Server.Streaming;
 
 namespace RedisLocking.Server.Elections;
@@ -23,7 +22,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiterLimit,
             return waiterLimit.Reject(context);
         try
         {
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
+            using var cancellation = waiterLimit.CreateCancellation(context);
             var election = locks.Election(name);
 
             // Read the leader before the response starts, so that a store failure or a lock type mismatch can still be returned as a status code.
@@ -40,7 +39,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiterLimit,
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return ServiceProblems.ShuttingDown(context);
+            return WaiterLimit.CreateCanceledResponse(context);
         }
 
         return TypedResults.Empty;

@@ -24,7 +24,7 @@ internal static class EventEndpoints
 
     private static async Task<IResult> StreamAsync(HttpContext context, EventFeed feed, WaiterLimit waiting, TimeProvider time, string? prefix = null)
     {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+        using var cancellation = waiting.CreateCancellation(context);
         using var subscription = feed.TrySubscribe();
         if (subscription is null)
             return ServiceProblems.TooManyListeners(context, EventFeed.MaxSubscribers);

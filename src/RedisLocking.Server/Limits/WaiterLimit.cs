@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Problems;
 
@@ -6,7 +7,7 @@ namespace RedisLocking.Server.Limits;
 
 /// <summary>
 /// Limits the number and the total memory of long-running requests, which are leader streams, change streams, and requests that wait for a lock. It also
-/// cancels these requests when the service stops.
+/// cancels these requests when the service stops or their API key is revoked.
 /// </summary>
 /// <param name="maxCount">The maximum number of concurrent long-running requests.</param>
 /// <param name="maxBytes">The maximum number of bytes that these requests can retain in total.</param>
@@ -36,8 +37,27 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     /// <summary>Gets the number of rejected requests.</summary>
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
-    /// <summary>Gets a cancellation token that is canceled when the service shuts down.</summary>
-    public CancellationToken Closing => _closing.Token;
+    /// <summary>Returns the response for a request that the service canceled through <see cref="CreateCancellation"/>.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="awaitedLock">The lock that the request waited for, or null for a stream.</param>
+    public static IResult CreateCanceledResponse(HttpContext context, LockName? awaitedLock = null)
+    {
+        if (context.Features.Get<KeyRevocation>() is not { IsRevoked: true } revocation)
+            return ServiceProblems.ShuttingDown(context);
+        if (revocation.RemainingAccess is not { } caller)
+            return TypedResults.Challenge();
+
+        // Clients don't retry after a 403, so return it only if a retry would be denied.
+        var isDenied = awaitedLock is { } name && !(caller.HasClaim(CallerClaims.Scope, Scopes.Lock) && caller.CanAccess(name.Value));
+        return isDenied ? ServiceProblems.LockNoLongerAllowed() : ServiceProblems.ApiKeyChanged(context);
+    }
+
+    /// <summary>Creates a source that is canceled when the client disconnects, the service shuts down, or the request's API key is revoked.</summary>
+    public CancellationTokenSource CreateCancellation(HttpContext context)
+    {
+        var revoked = context.Features.Get<KeyRevocation>()?.Token ?? CancellationToken.None;
+        return CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _closing.Token, revoked);
+    }
 
     /// <summary>Admits a request until the result is disposed. Returns null if it would exceed a limit.</summary>
     /// <param name="context">The request.</param>

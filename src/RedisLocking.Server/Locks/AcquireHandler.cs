@@ -70,12 +70,12 @@ internal sealed class AcquireHandler(
         try
         {
             using var registration = waitingRequests.Add(name, parameters.Form);
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
+            using var cancellation = waiterLimit.CreateCancellation(context);
             handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return AcquireResult.NotAcquired(ServiceProblems.ShuttingDown(context));
+            return AcquireResult.NotAcquired(WaiterLimit.CreateCanceledResponse(context, name));
         }
         catch (OperationCanceledException)
         {

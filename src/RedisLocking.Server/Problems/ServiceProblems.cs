@@ -49,6 +49,13 @@ internal static class ServiceProblems
         "The service instance is shutting down",
         "The waiting request was canceled and acquired nothing. Try again, so that another instance processes it.");
 
+    public static ProblemHttpResult ApiKeyChanged(HttpContext context) => CreateRetryable(
+        context,
+        StatusCodes.Status503ServiceUnavailable,
+        ProblemCodes.Unavailable,
+        "The permissions of the API key have changed",
+        "The waiting request was canceled and acquired nothing. Try again, so that the new permissions apply.");
+
     public static ProblemHttpResult TooManyWaiters(HttpContext context, int maxCount) => CreateRetryable(
         context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many waiting requests",
         $"This service instance has reached its limit of {maxCount} waiting requests and streams, or the memory limit for them. " +
@@ -93,6 +100,9 @@ internal static class ServiceProblems
 
     public static ProblemHttpResult NameNotAllowed() => Create(
         StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied", "The API key does not allow this name.");
+
+    public static ProblemHttpResult LockNoLongerAllowed() => Create(
+        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied", "The API key was changed during the wait, and no longer allows this lock.");
 
     public static ProblemHttpResult UnrestrictedKeyRequired() => Create(
         StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied",

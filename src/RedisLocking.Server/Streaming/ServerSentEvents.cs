@@ -39,7 +39,7 @@ internal static class ServerSentEvents
     /// <param name="response">The response, which has not started yet.</param>
     /// <param name="messages">The events.</param>
     /// <param name="time">The clock for heartbeats and write timeouts.</param>
-    /// <param name="cancellationToken">Canceled when the client disconnects or the service shuts down. The response then completes without an error.</param>
+    /// <param name="cancellationToken">Closes the stream. The response then completes without an error.</param>
     public static async Task SendAsync(HttpResponse response, IAsyncEnumerable<byte[]> messages, TimeProvider time, CancellationToken cancellationToken)
     {
         response.ContentType = ContentType;
@@ -80,7 +80,7 @@ internal static class ServerSentEvents
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The client has disconnected, or the service is shutting down and the client will reconnect to another instance.
+            // The client has disconnected, or must reconnect because the service is shutting down or the API key was revoked.
         }
         finally
         {
