@@ -102,6 +102,9 @@ internal static partial class ServiceLog
     [LoggerMessage(27, LogLevel.Warning, "A client with the API key '{Client}' was disconnected because it sent or received data too slowly.")]
     public static partial void SlowClientDisconnected(this ILogger logger, string client);
 
+    [LoggerMessage(28, LogLevel.Information, "An event stream of the API key '{Client}' was closed because more than {MaxCount} events were queued for it.")]
+    public static partial void EventStreamOverflowed(this ILogger logger, string client, int maxCount);
+
     [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost without being released. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

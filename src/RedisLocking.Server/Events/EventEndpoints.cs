@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Limits;
 using RedisLocking.Server.Names;
 using RedisLocking.Server.Problems;
@@ -22,17 +23,21 @@ internal static class EventEndpoints
             .Produces<HistoryAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
     }
 
-    private static async Task<IResult> StreamAsync(HttpContext context, EventFeed feed, WaiterLimit waiting, TimeProvider time, string? prefix = null)
+    private static async Task<IResult> StreamAsync(
+        HttpContext context, EventFeed feed, WaiterLimit waiting, TimeProvider time, ILogger<EventFeed> logger, string? prefix = null)
     {
         using var cancellation = waiting.CreateCancellation(context);
-        using var subscription = feed.TrySubscribe();
+        var caller = context.User;
+        using var subscription = feed.TrySubscribe(
+            lockEvent => lockEvent.Name.StartsWith(prefix ?? "", StringComparison.Ordinal) && caller.CanAccess(lockEvent.Name));
         if (subscription is null)
             return ServiceProblems.TooManyListeners(context, EventFeed.MaxSubscribers);
-        var messages = subscription.Events.ReadAllAsync(cancellation.Token)
-            .Where(lockEvent => prefix is null || lockEvent.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(lockEvent => context.User.CanAccess(lockEvent.Name))
-            .Select(CreateMessage);
+        var messages = subscription.Events.ReadAllAsync(cancellation.Token).Select(CreateMessage);
         await ServerSentEvents.SendAsync(context.Response, messages, time, cancellation.Token);
+
+        var hasOverflowed = subscription.Events.Completion.IsCompleted;
+        if (hasOverflowed)
+            logger.EventStreamOverflowed(caller.Identity!.Name!, EventFeed.MaxUnreadEvents);
         return TypedResults.Empty;
     }
 

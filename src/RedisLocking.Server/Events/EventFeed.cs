@@ -12,16 +12,18 @@ internal sealed class EventFeed : ILockObserver
     /// <summary>The maximum number of subscribers for one service instance.</summary>
     public const int MaxSubscribers = 1_000;
 
-    // The dictionary is used as a concurrent set, so its values have no meaning.
-    private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _subscribers = new();
+    // Maps each subscriber's queue to its filter.
+    private readonly ConcurrentDictionary<Channel<LockEvent>, Func<LockEvent, bool>> _subscribers = new();
     private int _subscriberCount;
 
     public bool HasSubscribers => !_subscribers.IsEmpty;
 
     public void Observe(LockEvent lockEvent)
     {
-        foreach (var (subscriber, _) in _subscribers)
+        foreach (var (subscriber, filter) in _subscribers)
         {
+            if (!filter(lockEvent))
+                continue;
             var isQueued = subscriber.Writer.TryWrite(lockEvent);
             if (!isQueued)
                 subscriber.Writer.TryComplete();
@@ -29,7 +31,8 @@ internal sealed class EventFeed : ILockObserver
     }
 
     /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
-    public Subscription? TrySubscribe()
+    /// <param name="filter">Selects the events to queue. It runs on the thread that publishes the event.</param>
+    public Subscription? TrySubscribe(Func<LockEvent, bool> filter)
     {
         var count = Interlocked.Increment(ref _subscriberCount);
         if (count > MaxSubscribers)
@@ -39,7 +42,7 @@ internal sealed class EventFeed : ILockObserver
         }
 
         var events = Channel.CreateBounded<LockEvent>(new BoundedChannelOptions(MaxUnreadEvents) { SingleReader = true });
-        _subscribers.TryAdd(events, 0);
+        _subscribers.TryAdd(events, filter);
         return new Subscription(events.Reader, () =>
         {
             if (_subscribers.TryRemove(events, out _))

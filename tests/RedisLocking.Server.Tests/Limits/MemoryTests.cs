@@ -49,7 +49,7 @@ public sealed class MemoryTests
     {
         await using var service = await TestService.StartAsync();
         var feed = service.Services.GetRequiredService<EventFeed>();
-        var listeners = Enumerable.Range(0, EventFeed.MaxSubscribers).Select(_ => feed.TrySubscribe().ShouldNotBeNull()).ToList();
+        var listeners = Enumerable.Range(0, EventFeed.MaxSubscribers).Select(_ => feed.TrySubscribe(_ => true).ShouldNotBeNull()).ToList();
 
         var rejected = await service.Http.GetAsync("/v1/events");
         listeners[0].Dispose();
@@ -58,7 +58,7 @@ public sealed class MemoryTests
 
         rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
         rejected.Headers["Retry-After"].ShouldBe("1");
-        feed.TrySubscribe().ShouldBeNull();
+        feed.TrySubscribe(_ => true).ShouldBeNull();
     }
 
     private sealed class StreamedText : HttpContent
