@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using StackExchange.Redis;
 
 namespace RedisLocking.Configuration;
@@ -8,7 +9,7 @@ namespace RedisLocking.Configuration;
 /// Removes the parts of a parsed connection string that might be misplaced credentials. StackExchange.Redis accepts almost any string as a host
 /// name, such as <c>user:password@host</c>. It would send that name to the DNS server and include it in its exceptions.
 /// </summary>
-internal static class MalformedServers
+internal static partial class MalformedServers
 {
     private const string PasswordKeyword = "password";
 
@@ -17,37 +18,65 @@ internal static class MalformedServers
     /// <param name="text">The comma-separated list that was parsed.</param>
     public static bool Remove(ConfigurationOptions options, string text)
     {
-        var entries = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var hasUserInfo = entries.Any(HasUserInfo);
+        var untrimmedEntries = text.Split(',').Where(entry => !string.IsNullOrWhiteSpace(entry)).ToArray();
+        var entries = Array.ConvertAll(untrimmedEntries, entry => entry.Trim());
         var foundMalformedEntry = false;
+        var foundAddress = false;
 
-        // Tracks whether the current entry might be the rest of a password, like "b" in "host,password=a,b". This applies only if a server precedes
+        // The end of a misplaced password is unknown, so any later entry might be a part of it. With "user:password@host", so might a preceding one.
+        var mightHaveMisplacedPassword = entries.Any(HasUserInfo);
+
+        // Tracks whether the current entry might be the rest of a password, like "b" in "host,password=a,b". This applies only if an address precedes
         // the password. In "password=a,host", "host" is treated as a server.
         var followsPassword = false;
         List<EndPoint> servers = [];
-        foreach (var entry in entries)
+        foreach (var (index, entry) in entries.Index())
         {
             if (IsOption(entry))
             {
-                foundMalformedEntry |= HasMisplacedPassword(entry);
-                followsPassword = servers.Count > 0 && entry.StartsWith(PasswordKeyword, StringComparison.OrdinalIgnoreCase);
+                var hasMisplacedPassword = HasMisplacedPassword(entry);
+                foundMalformedEntry |= hasMisplacedPassword;
+                mightHaveMisplacedPassword |= hasMisplacedPassword;
+                var isPassword = entry.StartsWith(PasswordKeyword, StringComparison.OrdinalIgnoreCase);
+                followsPassword = foundAddress && isPassword && !IsCompletePassword(entries, entry) && !IsSeparatedBySpaces(untrimmedEntries, index);
                 continue;
             }
 
-            // If a password contains commas, its fragments look like host names without a port.
+            foundAddress = true;
             var endPoint = EndPointCollection.TryParse(entry);
-            var isHostWithoutPort = endPoint is DnsEndPoint { Port: 0 };
-            var mightBeFragment = isHostWithoutPort && (hasUserInfo || foundMalformedEntry || followsPassword);
+            var mightBeFragment = IsHostWithoutPort(endPoint) && (mightHaveMisplacedPassword || followsPassword);
             if (IsValid(endPoint) && !mightBeFragment)
+            {
                 servers.Add(endPoint!);
-            else
-                foundMalformedEntry = true;
+                continue;
+            }
+
+            foundMalformedEntry = true;
+            mightHaveMisplacedPassword |= followsPassword || !IsAddressWithUnsetVariable(entry);
         }
 
         if (foundMalformedEntry)
             RemoveMalformedParts(options, servers);
         return foundMalformedEntry;
     }
+
+    // If a password contains commas, its fragments look like host names without a port.
+    private static bool IsHostWithoutPort(EndPoint? endPoint) => endPoint is DnsEndPoint { Port: 0 };
+
+    // A password option can be repeated for each server. It's complete if any of its occurrences is followed by an entry that can't be a fragment.
+    private static bool IsCompletePassword(string[] entries, string option) =>
+        entries[^1] == option || entries.Zip(entries.Skip(1)).Any(pair => pair.First == option && IsOptionOrServerWithPort(pair.Second));
+
+    private static bool IsOptionOrServerWithPort(string entry) =>
+        IsOption(entry) || EndPointCollection.TryParse(entry) is DnsEndPoint { Port: > 0 } or IPEndPoint { Port: > 0 };
+
+    // In "a, password = x, b", a space follows each comma, which distinguishes the separators from a comma in the password.
+    private static bool IsSeparatedBySpaces(string[] untrimmedEntries, int startIndex) =>
+        untrimmedEntries.Skip(startIndex).All(entry => char.IsWhiteSpace(entry[0]));
+
+    // Detects an address in which a variable is empty or wasn't expanded, such as ":6379" or "${REDIS_HOST}:6379".
+    private static bool IsAddressWithUnsetVariable(string entry) =>
+        !entry.Contains(PasswordKeyword, StringComparison.OrdinalIgnoreCase) && PartialAddressPattern().IsMatch(VariablePattern().Replace(entry, ""));
 
     // Detects credentials in front of a server, as in "user:password@host".
     private static bool HasUserInfo(string entry) => !IsOption(entry) && entry.Contains('@') && !IsValid(EndPointCollection.TryParse(entry));
@@ -97,4 +126,11 @@ internal static class MalformedServers
     }
 
     private static int IndexOfPassword(string text) => text.IndexOf($"{PasswordKeyword}=", StringComparison.OrdinalIgnoreCase);
+
+    // Matches ${NAME}, $(NAME), $NAME and %NAME%.
+    [GeneratedRegex(@"\$\{[^}]*\}|\$\(\w+\)|\$[A-Z_][A-Z0-9_]*|%\w+%", RegexOptions.NonBacktracking)]
+    private static partial Regex VariablePattern();
+
+    [GeneratedRegex(@"^[\w.-]*(?::\d{0,5})?$", RegexOptions.NonBacktracking)]
+    private static partial Regex PartialAddressPattern();
 }

@@ -10,5 +10,5 @@ internal readonly record struct ParsedConnectionString(ConfigurationOptions Opti
     /// <summary>The warning for <see cref="IsMalformed"/>, which follows the name of the setting.</summary>
     public const string MalformedPartWarning =
         "has a part that is neither a valid server address nor an option. The part is ignored, and it isn't shown because it might contain a "
-        + $"password. Write {ConnectionString.Formats}, and separate options with commas.";
+        + $"password. Write {ConnectionString.Formats}, specify the port of each server, and separate options with commas.";
 }

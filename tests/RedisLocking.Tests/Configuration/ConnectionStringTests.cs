@@ -63,6 +63,15 @@ public sealed class ConnectionStringTests
     [InlineData("localhost,abortConnect false", true, "localhost:0")]
     [InlineData("a:6379,b:6379/0,c:6379", true, "a:6379", "c:6379")]
     [InlineData("user:secret@a:6379,b:6379", true, "b:6379")]
+    [InlineData(":6379,redis,password=x", true, "redis:0")]
+    [InlineData("${REDIS_REPLICA},redis,password=x", true, "redis:0")]
+    [InlineData("$HOST:6379,$(HOST),%HOST%.internal,redis", true, "redis:0")]
+    [InlineData("a:6379, password = x, b", false, "a:6379", "b:0")]
+    [InlineData("a:6379,password=x,b:6379,password=x,c,password=x", false, "a:6379", "b:6379", "c:0")]
+    [InlineData("a:6379,password=x,b:6379,password=x,c", false, "a:6379", "b:6379", "c:0")]
+    [InlineData("a:6379, password = sec,ret", true, "a:6379")]
+    [InlineData("a:6379,password = sec, ret", true, "a:6379")]
+    [InlineData("a:6379,password:123,secret", true, "a:6379")]
     public void Parse_keeps_the_valid_servers_and_reports_other_entries(string text, bool isMalformed, params string[] servers)
     {
         ConnectionString.Parse(text).IsMalformed.ShouldBe(isMalformed);

@@ -21,6 +21,8 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         "redis//default:PASSWORD@SERVER", "http://default:PASSWORD@SERVER", "redis://SERVER,password=PASSWORD", "redis://localhost,password=PASSWORD",
         "redis://SERVER?password=PASSWORD", "default:PASSWORD@SERVER", ":PASSWORD@SERVER", "PASSWORD@SERVER", "SERVER,default:PASSWORD@SERVER",
         "redis-cli -h localhost -a PASSWORD", "redis://default:PASSWORD@SERVER,redis://default:PASSWORD@SERVER",
+        ":6379,cache,password=PASSWORD", "${REDIS},password = PASSWORD", "${REDIS}:PASSWORD", "SERVER, password = PASSWORD, cache",
+        "SERVER,password=PASSWORD,other:6379,password=PASSWORD,cache,password=PASSWORD", "SERVER,password = PASSWORD,cache,password = PASSWORD",
     ];
 
     // Typical copy-and-paste errors. The @ is replaced with the connection string, and duplicate entries are drawn more often.
