@@ -57,7 +57,8 @@ internal static partial class ConnectionString
         {
             throw new FormatException(
                 "it is not an address of the form 'redis://user:password@host:6379/0'. "
-                + "Percent-encode special characters in the password, such as '%2C' for a comma.");
+                + "Percent-encode special characters in the password, such as '%2C' for a comma. "
+                + "A URL cannot have options such as ',abortConnect=false'. To specify them, use the form 'host:6379,option=value'.");
         }
 
         if (uri.Scheme is not ("redis" or "rediss"))
@@ -164,6 +165,8 @@ internal static partial class ConnectionString
     {
         var options = ParseOrNull(text) ?? throw new FormatException(
             "it is not of the form 'host:6379,option=value', or has an option or a value that the Redis client does not support. "
+            + "Common options are user, password, ssl, defaultDatabase, serviceName, connectTimeout and keepAlive. "
+            + "Separate options with commas, not semicolons, and check that any reference to a variable or a key vault was resolved. "
             + "A password with a comma needs quotes: 'password=\"…\"'.");
         if (options.EndPoints.Count == 0)
             throw new FormatException($"it has no valid server address. Write {Formats}, and separate options with commas.");
