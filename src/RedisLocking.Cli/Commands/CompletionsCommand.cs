@@ -27,7 +27,8 @@ internal static class CompletionsCommand
                     Console.Out.Write(ZshPreamble + script);
                     return ExitCodes.Success;
                 case var other:
-                    return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"completions supports bash and zsh, but not '{other}'.")));
+                    var message = ArgumentRedactor.Redact($"completions supports bash and zsh, but not '{other}'.", parsed);
+                    return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage(message)));
             }
         });
         return command.WithExamples("source <(redislock completions bash)    # in ~/.bashrc", "source <(redislock completions zsh)     # in ~/.zshrc");

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Commands;
 
@@ -80,7 +81,7 @@ internal sealed class LockOptions
             null => RequestKind.Exclusive,
             "read" => RequestKind.Read,
             "write" => RequestKind.Write,
-            _ => throw CommandException.Usage($"--mode must be read or write, but is '{mode}'."),
+            _ => throw CommandException.Usage($"--mode must be read or write, but is {SettingValue.FormatForMessage(mode)}."),
         };
         return (kind, Permits: 1);
     }

@@ -30,16 +30,24 @@ internal static class RedislockCommand
 
         // Disable response files, so that an argument that starts with @ is used as it was typed.
         var parsed = Create(host).Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed.Errors is [var error, ..])
-            return FailWithUsage(host, parsed, error.Message);
-
-        if (PositionalArguments.FindMisplaced(parsed, arguments) is { } misplaced)
-            return FailWithUsage(host, parsed, misplaced);
+        if (FindUsageError(parsed, arguments) is { } error)
+            return FailWithUsage(host, parsed, ArgumentRedactor.Redact(error, parsed));
 
         // Disable the parser's signal handling. The run and elect commands forward signals, and acquire, watch, bench and doctor shut down gracefully.
         // A signal terminates any other command immediately.
         var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
+    }
+
+    private static string? FindUsageError(ParseResult parsed, IReadOnlyList<string> arguments)
+    {
+        var misplaced = PositionalArguments.FindMisplaced(parsed, arguments);
+        var parserError = parsed.Errors is [var first, ..] ? first.Message : null;
+
+        // For "list --password secret", the parser accepts the unknown option as the prefix, and would report its value.
+        if (parsed.UnmatchedTokens.Count > 0)
+            return misplaced ?? parserError;
+        return parserError ?? misplaced;
     }
 
     private static int FailWithUsage(CommandHost host, ParseResult parsed, string message)

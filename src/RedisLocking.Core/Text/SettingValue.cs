@@ -23,11 +23,10 @@ internal static class SettingValue
     }
 
     /// <summary>Formats an invalid value for a message. The value is omitted if it might be a misplaced connection string.</summary>
-    public static string FormatForMessage(string value)
-    {
-        var mightBeConnectionString = value.Length > MaxDisplayLength || value.AsSpan().ContainsAny('=', '@');
-        return mightBeConnectionString ? "a value that might contain a password" : $"'{value}'";
-    }
+    public static string FormatForMessage(string value) => MightBeConnectionString(value) ? "a value that might contain a password" : $"'{value}'";
+
+    /// <summary>Determines whether a value might be a connection string with a password, and therefore must not appear in a message.</summary>
+    public static bool MightBeConnectionString(string value) => value.Length > MaxDisplayLength || value.AsSpan().ContainsAny('=', '@');
 
     /// <summary>Returns a warning if a key prefix has quotes or white space around it, or null if it doesn't.</summary>
     /// <param name="name">The name of the setting.</param>

@@ -70,6 +70,26 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
         result.Error.TrimEnd().ShouldNotContain("\n");
     }
 
+    [Theory]
+    [InlineData("doctor redis://default:s3cr3t@127.0.0.1:1", "write it in quotes after --redis")]
+    [InlineData("list --url=redis://:s3cr3t@127.0.0.1:1", "There is no option '--url=***'")]
+    [InlineData("list --json --password=s3cr3t", "There is no option '--password=***'")]
+    [InlineData("list --password s3cr3t", "There is no option '--password'")]
+    [InlineData("doctor --redis 127.0.0.1:1, password=s3cr3t", "'***'")]
+    [InlineData("doctor --redis 127.0.0.1:1,password=my s3cr3t", "'***'")]
+    [InlineData("run --key k --redis 127.0.0.1:1, password=s3cr3t -- true", "'***' is not an option")]
+    [InlineData("acquire --key k --permits=redis://:s3cr3t@127.0.0.1:1", "'--permits'")]
+    [InlineData("acquire --key k --mode redis://:s3cr3t@127.0.0.1:1", "--mode must be read or write")]
+    [InlineData("list --redis 127.0.0.1:1,password=s3cr3t --jsno", "There is no option '--jsno'")]
+    public async Task Usage_error_does_not_show_a_password(string commandLine, string expectedError)
+    {
+        var result = await Redislock.RunAsync(redis.Server, commandLine.Split(' '));
+
+        result.ExitCode.ShouldBe(ExitStatus.Usage, result.Error);
+        result.Error.ShouldContain(expectedError);
+        (result.Output + result.Error).ShouldNotContain("s3cr3t");
+    }
+
     [Fact]
     public async Task Leader_value_is_limited_to_64_KB()
     {
