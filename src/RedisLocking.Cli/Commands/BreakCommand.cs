@@ -23,8 +23,7 @@ internal sealed class BreakCommand
         var canPrompt = report.IsInteractive && !Console.IsInputRedirected;
         if (!skipPrompt && !canPrompt)
         {
-            throw CommandException.Usage(
-                $"break force-releases lock '{name}', although its holder might still be working. Without a terminal, confirm with --yes.");
+            throw CommandException.Usage("break force-releases the lock, although its holder might still be working. Without a terminal, confirm with --yes.");
         }
 
         var current = await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false);
