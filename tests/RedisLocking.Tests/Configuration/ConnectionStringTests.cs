@@ -63,7 +63,6 @@ public sealed class ConnectionStringTests
 
     [Theory]
     [InlineData("cache_1.internal.,[::1]:7000,10.0.0.1", false, "cache_1.internal.:0", "[::1]:7000", "10.0.0.1:0")]
-    [InlineData("!/run/redis@main/redis.sock", false, "/run/redis@main/redis.sock")]
     [InlineData("localhost,abortConnect false", true, "localhost:0")]
     [InlineData("a:6379,b:6379/0,c:6379", true, "a:6379", "c:6379")]
     [InlineData("user:secret@a:6379,b:6379", true, "b:6379")]
@@ -81,6 +80,10 @@ public sealed class ConnectionStringTests
         ConnectionString.Parse(text).IsMalformed.ShouldBe(isMalformed);
         GetServers(text).ShouldBe(servers);
     }
+
+    [Fact]
+    public void Parse_keeps_a_Unix_socket_whose_path_has_an_at_sign() =>
+        Parse_keeps_the_valid_servers_and_reports_other_entries("!/run/redis@main/redis.sock", isMalformed: false, "/run/redis@main/redis.sock");
 
     // Only newer clients can parse sentinelPassword, so the test supplies the parsed options.
     [Fact]
