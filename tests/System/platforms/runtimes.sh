@@ -2,12 +2,13 @@
 # shellcheck disable=SC2034 # The scripts that source this file read the variables.
 # The locations and settings of the additional .NET runtimes, and the code that their installers share.
 
-artifacts_folder=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)/artifacts
+# A Wine prefix links to the root of the file system, so it must be outside the repository, which tools and tests search.
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/redis-locking
 
 net11_version=11.0.0
-net11_root=$artifacts_folder/net11/$net11_version
+net11_root=$cache/net11/$net11_version
 
-wine_folder=$artifacts_folder/wine
+wine_folder=$cache/wine
 windows_root=$wine_folder/runtime/dotnet
 icu_version=72.1.0.3
 
