@@ -36,7 +36,7 @@ public sealed class NewerMediatRTests
 
         protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name switch
         {
-            "MediatR" => LoadFromAssemblyPath(NewerAssemblyPath),
+            "MediatR" => LoadFromAssemblyPath(Path.GetFullPath(NewerAssemblyPath)),
             "RedisLocking.MediatR" => LoadFromAssemblyPath(typeof(LockingBehavior<,>).Assembly.Location),
             _ => null,
         };

@@ -9,8 +9,5 @@ export DOTNET_ROOT="Z:${windows_root//\//\\}"
 export WINEPATH=$DOTNET_ROOT
 export DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU=$icu_version
 
-# Wine 8 can lose a thread that the runtime suspends. A 512 MB allocation budget (in hexadecimal) and retained call counters make suspensions rare.
-export DOTNET_GCgen0size=20000000 DOTNET_TC_DeleteCallCountingStubsAfter=0
-
-# After a fatal error, a process can hang under Wine instead of exiting.
+# If an exception passes through native frames, as that of a failed synchronous test does, Wine 8 can terminate the thread. The process then hangs.
 timeout --verbose --foreground 15m wine64 "$windows_root/dotnet.exe" "$@" </dev/null 2>&1 | cat
