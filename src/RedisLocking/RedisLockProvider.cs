@@ -343,6 +343,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         {
             Administration = Administration,
             ResponseStore = Answers,
+            ResponseRetry = RedisResponseStore.CreateRetry(_host, _options.MaxOutage),
             Jobs = _jobs,
             GetWarningAsync = _connection.Eviction!.GetWarningAsync,
             IsInRedis = true,

@@ -7,6 +7,7 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Deadlocks;
 using RedisLocking.Jobs;
+using RedisLocking.Idempotency;
 using RedisLocking.Leases;
 using RedisLocking.Quorum;
 using RedisLocking.Scripting;
@@ -203,6 +204,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     {
         var features = new ProviderFeatures
         {
+            ResponseRetry = RedisResponseStore.CreateRetry(_host, _options.MaxOutage),
             GetWarningAsync = GetWarningAsync,
             IsInRedis = true,
             MaxTtl = _options.EffectiveHoldOff,

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -29,6 +30,8 @@ internal sealed class IdempotencyMiddleware(
     private static readonly RequestError InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
     private static readonly RequestError UnacceptableEncoding = new(
         StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
+
+    private readonly OutageRetry? _responseRetry = ProviderFeatures.From(locks).ResponseRetry;
 
     /// <summary>
     /// Gets or sets a value indicating whether this middleware directly wraps the endpoint. If it does, all other middleware, such as the request
@@ -159,7 +162,7 @@ internal sealed class IdempotencyMiddleware(
 
         if (verdict is Verdict.Run { Record: var record })
         {
-            var pending = new PendingResponse(responseStore, policy, request, record, lease!);
+            var pending = new PendingResponse(responseStore, policy, request, record, lease!) { Retry = _responseRetry };
             var pipeline = GetPipelineWithHandlerStart(endpoint.Endpoint);
             await runner.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -27,6 +28,9 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// directly wraps the endpoint.
     /// </summary>
     public PendingRelease? PendingRelease { get; set; }
+
+    /// <summary>Gets the policy for storing the response during an outage, or null to make a single attempt.</summary>
+    public OutageRetry? Retry { get; init; }
 
     public ResponseState State { get; private set; }
 
@@ -75,7 +79,14 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     public ValueTask<bool> StoreAsync(StoredResponse response)
     {
         var isAlreadyStored = _transactionResponse is { } written && written.Serialize().SequenceEqual(response.Serialize());
-        return isAlreadyStored ? ValueTask.FromResult(true) : responseStore.KeepAsync(CreateRecord(response), CancellationToken.None);
+        if (isAlreadyStored)
+            return ValueTask.FromResult(true);
+
+        // Retry while the key's lock is held. After its release, a duplicate request would find no response and run the handler again.
+        var responseRecord = CreateRecord(response);
+        return Retry is null ? WriteAsync() : new ValueTask<bool>(Retry.RunAsync(() => WriteAsync().AsTask(), lease.Lost));
+
+        ValueTask<bool> WriteAsync() => responseStore.KeepAsync(responseRecord, CancellationToken.None);
     }
 
     /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>

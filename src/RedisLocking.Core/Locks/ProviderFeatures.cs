@@ -13,6 +13,9 @@ internal sealed class ProviderFeatures
 
     public IAnswerStore? ResponseStore { get; init; }
 
+    /// <summary>Gets the retry policy for storing an idempotent response in Redis, or null if the provider doesn't use Redis.</summary>
+    public OutageRetry? ResponseRetry { get; init; }
+
     public IJobRecords? Jobs { get; init; }
 
     /// <summary>

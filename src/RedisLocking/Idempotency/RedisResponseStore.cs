@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Idempotency;
+using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -22,6 +24,10 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
     private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
     private long _callCount;
+
+    /// <summary>Creates a policy that retries while Redis is unavailable, but not if Redis rejects the call or the provider is being disposed.</summary>
+    public static OutageRetry CreateRetry(LeaseHost host, TimeSpan maxOutage) =>
+        new(maxOutage, host.Clock.Provider, failure => failure.InnerException is StoreFailure { IsPermanent: false } && !host.IsClosing);
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
