@@ -38,7 +38,9 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     public Task<ScanPage> GetPageAsync(string pattern, ScanCursor from, int size)
     {
         var deadline = runner.Clock.Now + operationDeadline;
-        return runner.RunAsync(from, (client, cursor) => ReadPageAsync(client, pattern, cursor, size, deadline), deadline);
+        return LostReplyRetry.RunAsync(SendAsync, runner.Clock, deadline);
+
+        Task<ScanPage> SendAsync() => runner.RunAsync(from, (client, cursor) => ReadPageAsync(client, pattern, cursor, size, deadline), deadline);
     }
 
     private async Task<ScanPage> ReadPageAsync(IConnectionMultiplexer client, string pattern, ScanCursor cursor, int size, TimeSpan deadline)

@@ -220,7 +220,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private async Task<(long Now, RedisResult[] Replies)> InspectAsync(IReadOnlyList<LockKeys> locks, int maxWaiters)
     {
         await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
-        var result = await runner.RunAsync(
+        var result = await runner.RunIdempotentAsync(
             AdministrationScripts.Inspect,
             isCluster => GetInspectKeys(locks, isCluster),
             [ILockAdministration.MaxHolders, maxWaiters],

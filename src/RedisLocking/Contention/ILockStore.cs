@@ -30,6 +30,9 @@ internal interface ILockStore
     /// <summary>Gets the queue for keep-alive calls, whose reply is a <see cref="KeepAliveReply"/>. Null if the store has no waiter queues.</summary>
     ICallQueue? KeepAlives { get; }
 
+    /// <summary>Sends an acquire call with a new lease ID, within the deadline of the lost call. Requires <see cref="CanRecoverLostReplies"/>.</summary>
+    void RetryAcquire(BatchedCall call);
+
     /// <summary>Joins the queue of a lock, at the back or at the front, or polls the state of an ID that has already joined.</summary>
     /// <param name="keys">The keys of the lock.</param>
     /// <param name="leaseId">The lease ID that waits.</param>

@@ -54,12 +54,24 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// </summary>
     /// <returns>The detached lease, or null if another caller holds the lock.</returns>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public async Task<Detachment?> AcquireAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
+    public Task<Detachment?> AcquireAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms) => AttemptAsync(kind, keys, terms, lostCall: null);
+
+    /// <summary>Makes an attempt with a new ID. If the first attempt is lost and hasn't acquired the lock, makes one more within the same deadline.</summary>
+    private async Task<Detachment?> AttemptAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms, DetachedAcquireCall? lostCall)
     {
         var secret = DetachedGrant.CreateSecret();
         var idBeforeToken = DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret);
         var call = new DetachedAcquireCall(keys, idBeforeToken, terms.Ttl);
-        kind.Store.Acquires.Send(call);
+        if (lostCall is null)
+        {
+            kind.Store.Acquires.Send(call);
+        }
+        else
+        {
+            call.Deadline = lostCall.Deadline;
+            kind.Store.RetryAcquire(call);
+        }
+
         long token;
         try
         {
@@ -67,14 +79,17 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
-            token = 0;
-            if (kind.Store.CanRecoverLostReplies)
-                token = await RecoverLostReplyAsync(kind, call, terms.Ttl).ConfigureAwait(false);
-            if (token == 0)
+            var recoveredToken = await RecoverLostReplyAsync(kind, call, terms.Ttl, failure).ConfigureAwait(false);
+            if (recoveredToken is null or 0)
             {
                 sweeper.Sweep(call.Id, () => DeleteAsync(kind, keys, leaseId: idBeforeToken, idBeforeToken, terms.Ttl));
-                throw;
+                var canRetry = recoveredToken == 0 && lostCall is null;
+                if (!canRetry)
+                    throw;
+                return await AttemptAsync(kind, keys, terms, lostCall: call).ConfigureAwait(false);
             }
+
+            token = recoveredToken.Value;
         }
 
         var isConflict = token <= 0;
@@ -93,13 +108,23 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         return token;
     }
 
-    /// <summary>Returns the fencing token of an acquire call whose reply was lost, or 0 if no acquisition can be confirmed.</summary>
-    private Task<long> RecoverLostReplyAsync(ScriptedKind kind, DetachedAcquireCall call, TimeSpan ttl)
+    /// <summary>Returns the fencing token of an acquire call whose reply was lost, 0 if it hasn't acquired the lock, or null if that's unknown.</summary>
+    private async Task<long?> RecoverLostReplyAsync(ScriptedKind kind, DetachedAcquireCall call, TimeSpan ttl, StoreFailure failure)
     {
-        return LostReplyRecovery.FindTokenAsync(QueryAsync, host.Clock, call.Deadline);
+        if (!kind.Store.CanRecoverLostReplies || !LostReplyRetry.CanRetry(failure, host.Clock, call.Deadline))
+            return null;
 
-        // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
-        Task<long> QueryAsync() => kind.ScriptStore.DetachAsync(call.Keys, leaseId: call.Id, idBeforeToken: call.Id, kind.DetachedSuffix, ttl, call.Deadline);
+        try
+        {
+            // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
+            return await kind.ScriptStore.DetachAsync(call.Keys, leaseId: call.Id, idBeforeToken: call.Id, kind.DetachedSuffix, ttl, call.Deadline)
+                .ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // The caller receives the failure of the acquire call.
+            return null;
+        }
     }
 
     /// <summary>

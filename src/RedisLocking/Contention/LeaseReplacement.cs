@@ -18,30 +18,21 @@ internal static class LeaseReplacement
     {
         var clock = entry.Owner.Host.Clock;
         var deadline = clock.Now + timeout;
-        var mayHaveRun = false;
         entry.BeginReplacement();
-        while (true)
+        try
         {
-            try
-            {
-                var token = await run(deadline).ConfigureAwait(false);
-                if (token != 0)
-                    return new FencingToken(token);
-                entry.EndReplacement(mayBeReplaced: false);
-                return null;
-            }
-            catch (StoreFailure failure)
-            {
-                mayHaveRun |= failure.MayHaveRun;
-                var shouldRetry = failure.MayHaveRun && clock.Now < deadline - ScriptRunner.MinAttemptTime;
-                if (shouldRetry)
-                    continue;
-
-                if (mayHaveRun)
-                    sweep();
-                entry.EndReplacement(mayHaveRun);
-                throw new LockUnavailableException(entry.Keys.Name, $"Lock '{entry.Keys.Name}' could not be {operation}: {failure.Message}.", failure);
-            }
+            var token = await LostReplyRetry.RunAsync(() => run(deadline), clock, deadline).ConfigureAwait(false);
+            if (token != 0)
+                return new FencingToken(token);
+            entry.EndReplacement(mayBeReplaced: false);
+            return null;
+        }
+        catch (StoreFailure failure)
+        {
+            if (failure.MayHaveRun)
+                sweep();
+            entry.EndReplacement(failure.MayHaveRun);
+            throw new LockUnavailableException(entry.Keys.Name, $"Lock '{entry.Keys.Name}' could not be {operation}: {failure.Message}.", failure);
         }
     }
 }

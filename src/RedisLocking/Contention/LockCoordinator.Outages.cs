@@ -69,6 +69,23 @@ internal partial class LockCoordinator
         return Step.Poll(_id, joinsQueue: false, deadline);
     }
 
+    /// <summary>
+    /// Handles an attempt whose reply was lost, after Redis has reported that its ID doesn't hold the lock. Retries once, so that a single dropped
+    /// connection doesn't fail any caller. The retry has a new ID, because the lost call might still arrive, and its ID must then be removed.
+    /// </summary>
+    private Step RetryAttempt_NeedsGate(StoreFailure failure)
+    {
+        var canRetry = _outage is null && Waiters.Count > 0 && LostReplyRetry.CanRetry(failure, Host.Clock, Deadline);
+        if (!canRetry)
+            return FailAttempt_NeedsGate(failure);
+
+        var lostId = _id;
+        _id = _kind.CreateLeaseId(_terms.Owner);
+        _reservedTokenCount = 1;
+        _outage = new Outage(Now, Failure: null);
+        return Step.RetryAttempt(lostId);
+    }
+
     /// <summary>Handles an attempt that failed or whose result can't be used. If the call might have run, the ID might hold the lock.</summary>
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {

@@ -25,23 +25,31 @@ internal partial class LockCoordinator
         Execute(step);
     }
 
-    /// <summary>Queries the outcome of an acquire call whose reply was lost, by using its ID. The acquire call itself is never retried.</summary>
+    /// <summary>Queries the outcome of an acquire call whose reply was lost, by using its ID. That ID is never sent in another acquire call.</summary>
     private async Task RecoverLostReplyAsync(string id, StoreFailure failure)
     {
         var sentAt = Now;
-        var deadline = Deadline;
-        Task<ExtendReply> QueryAsync() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline);
-
-        var reply = await LostReplyRecovery.FindTokenAsync(QueryAsync, Host.Clock, deadline).ConfigureAwait(false);
-        if (!reply.IsHeld)
+        ExtendReply reply;
+        try
         {
+            reply = await _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, Deadline).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // The outcome remains unknown, so the callers receive the failure of the acquire call.
             FailAttempt(failure);
             return;
         }
 
         Step step;
         lock (_stripe.Gate)
-            step = CreateEntry_NeedsGate(id, sentAt, reply.Token, tokenCount: 1, handoffKind: null);
+        {
+            if (reply.IsHeld)
+                step = CreateEntry_NeedsGate(id, sentAt, reply.Token, tokenCount: 1, handoffKind: null);
+            else
+                step = RetryAttempt_NeedsGate(failure);
+        }
+
         Execute(step);
     }
 
@@ -118,6 +126,10 @@ internal partial class LockCoordinator
                 break;
             case Step.StepAction.Attempt:
                 SendAttempt();
+                break;
+            case Step.StepAction.RetryAttempt:
+                _kind.RemoveIdWithRetries(Keys, step.LeaseId!);
+                _kind.Store.RetryAcquire(this);
                 break;
             case Step.StepAction.Poll:
                 var deadline = step.Deadline ?? Now + _kind.Store.OperationDeadline;

@@ -221,7 +221,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     {
         if (_stage != Stage.Attempting)
             HandlePollFailure(_id, joinsQueue: true, failure, Deadline);
-        else if (failure.MayHaveRun && _kind.Store.CanRecoverLostReplies)
+        else if (_kind.Store.CanRecoverLostReplies && LostReplyRetry.CanRetry(failure, Host.Clock, Deadline))
             _ = RecoverLostReplyAsync(_id, failure);
         else
             FailAttempt(failure);

@@ -23,6 +23,7 @@ internal sealed class LockStore : ILockStore
 
     private readonly ScriptRunner _runner;
     private readonly LockScripts _scripts;
+    private readonly BatchingQueue _acquires;
     private readonly RedisValue _handoffWindow = LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
     private readonly RedisValue _queueTtl = LeaseClock.ToMilliseconds(WaitTimes.QueueTtl);
     private readonly RedisValue _wakeChannelPrefix;
@@ -58,9 +59,9 @@ internal sealed class LockStore : ILockStore
         {
             Session = session,
         };
-        Acquires = CreateQueue(acquire);
-        Releases = CreateQueue(release);
-        Renewals = CreateQueue(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
+        _acquires = CreateQueue(acquire);
+        Releases = CreateQueue(release with { IsResent = true });
+        Renewals = CreateQueue(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader) with { IsResent = true });
         KeepAlives = CreateQueue(keepAlive);
 
         BatchingQueue CreateQueue(BatchedScript script) => new(script, runner, host.Wheel, host.Metrics, operationDeadline);
@@ -77,7 +78,7 @@ internal sealed class LockStore : ILockStore
     /// <summary>Gets the prefix of all wake channel names.</summary>
     public RedisValue WakeChannelPrefix => _wakeChannelPrefix;
 
-    public ICallQueue Acquires { get; }
+    public ICallQueue Acquires => _acquires;
 
     public ICallQueue Releases { get; }
 
@@ -85,8 +86,13 @@ internal sealed class LockStore : ILockStore
 
     public ICallQueue KeepAlives { get; }
 
+    /// <summary>Gets the deadline of a call that starts now.</summary>
+    private TimeSpan NextDeadline => _runner.Clock.Now + OperationDeadline;
+
     /// <summary>Returns the keys of the lock that has the specified main key.</summary>
     public LockKeys GetKeys(string lockKey) => _runner.Keys.FromKey(lockKey);
+
+    public void RetryAcquire(BatchedCall call) => _ = _acquires.ResendAsync(call);
 
     public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
@@ -104,7 +110,7 @@ internal sealed class LockStore : ILockStore
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
     {
-        var reply = await _runner.RunAsync(
+        var reply = await _runner.RunIdempotentAsync(
             _scripts.Extend,
             isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)],
             [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, .. otherIds ?? []],
@@ -118,12 +124,18 @@ internal sealed class LockStore : ILockStore
         return (long)reply == 1;
     }
 
-    public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    public Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
-        var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
-        RedisValue[] arguments = [leaseId, _handoffWindow, _wakeChannelPrefix, LeaseIdText.ToReleasedId(leaseId), remaining, end.Token];
-        var reply = await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false);
-        return (long)reply == 1;
+        var deadline = NextDeadline;
+        return LostReplyRetry.RunAsync(SendAsync, _runner.Clock, deadline, isAmbiguous: static wasHeld => !wasHeld);
+
+        async Task<bool> SendAsync()
+        {
+            var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
+            RedisValue[] arguments = [leaseId, _handoffWindow, _wakeChannelPrefix, LeaseIdText.ToReleasedId(leaseId), remaining, end.Token];
+            var reply = await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments, deadline).ConfigureAwait(false);
+            return (long)reply == 1;
+        }
     }
 
     /// <summary>
@@ -133,7 +145,7 @@ internal sealed class LockStore : ILockStore
     public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string idSuffix, TimeSpan ttl, TimeSpan deadline)
     {
         RedisValue[] arguments = [leaseId, idBeforeToken, idSuffix, LeaseClock.ToMilliseconds(ttl), _wakeChannelPrefix];
-        var reply = await RunAsync(_scripts.Detach, GetScriptKeys, arguments, deadline).ConfigureAwait(false);
+        var reply = await _runner.RunIdempotentAsync(_scripts.Detach, GetScriptKeys, arguments, deadline).ConfigureAwait(false);
         return (long)reply;
 
         RedisKey[] GetScriptKeys(bool isCluster)
@@ -147,7 +159,7 @@ internal sealed class LockStore : ILockStore
     /// <summary>Returns the remaining TTL of a lease in milliseconds, or a negative value if Redis no longer has the lease.</summary>
     public async Task<long> CheckAsync(LockKeys keys, string leaseId)
     {
-        var reply = await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
+        var reply = await RunIdempotentAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
         return (long)reply;
     }
 
@@ -160,17 +172,13 @@ internal sealed class LockStore : ILockStore
         return (RedisResult[])reply!;
     }
 
-    /// <summary>Runs a script that is specific to a lock type.</summary>
-    /// <param name="script">The script.</param>
-    /// <param name="keys">Returns the script's keys, given whether the server is a Cluster.</param>
-    /// <param name="arguments">The script's arguments.</param>
-    /// <param name="deadline">The time at which the call times out. The default is <see cref="OperationDeadline"/> from now.</param>
-    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
-        _runner.RunAsync(script, keys, arguments, deadline ?? _runner.Clock.Now + OperationDeadline);
+    /// <inheritdoc cref="ScriptRunner.RunIdempotentAsync"/>
+    public Task<RedisResult> RunIdempotentAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments) =>
+        _runner.RunIdempotentAsync(script, keys, arguments, NextDeadline);
 
-    /// <summary>Runs a script whose keys are the lock, its queue and the fencing token counter.</summary>
+    /// <summary>Runs a script at most once. Its keys are the lock, its queue and the fencing token counter.</summary>
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
-        RunAsync(script, isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)], arguments, deadline);
+        _runner.RunAsync(script, isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)], arguments, deadline ?? NextDeadline);
 
     private RedisKey GetCounterKey(LockKeys keys, bool isCluster) => _runner.GetCounterKey(keys.Name, isCluster);
 

@@ -29,6 +29,9 @@ internal readonly record struct Step
         /// <summary>Tries to acquire the lock without joining the queue in Redis (<c>acquire.lua</c>).</summary>
         Attempt,
 
+        /// <summary>Removes the lease ID of a lost attempt with retries, and makes another attempt within the same deadline.</summary>
+        RetryAttempt,
+
         /// <summary>Joins the queue in Redis, or polls the state of the queue entry (<c>ask.lua</c>). Either can acquire the lock.</summary>
         Poll,
 
@@ -98,6 +101,8 @@ internal readonly record struct Step
     public static Step RecordWaiterMetric(int waitersAhead) => new() { Action = StepAction.RecordWaiterMetric, WaitersAhead = waitersAhead };
 
     public static Step Attempt() => new() { Action = StepAction.Attempt };
+
+    public static Step RetryAttempt(string lostId) => new() { Action = StepAction.RetryAttempt, LeaseId = lostId };
 
     public static Step Poll(string leaseId, bool joinsQueue, TimeSpan? deadline = null) =>
         new() { Action = StepAction.Poll, LeaseId = leaseId, JoinsQueue = joinsQueue, Deadline = deadline };

@@ -21,7 +21,7 @@ internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadlin
         var report = waits.Count == 0 ? "" : WaitReport.Write(waits);
         var sent = runner.Clock.Now;
         RedisValue[] arguments = [provider, report, LeaseClock.ToMilliseconds(ttl)];
-        var result = await runner.RunAsync(Script, _ => [runner.Keys.WaitsKey], arguments, sent + operationDeadline).ConfigureAwait(false);
+        var result = await runner.RunIdempotentAsync(Script, _ => [runner.Keys.WaitsKey], arguments, sent + operationDeadline).ConfigureAwait(false);
 
         // The reply contains the Redis time in seconds and microseconds, followed by the reports of the other providers.
         var reply = (RedisValue[])result!;

@@ -33,7 +33,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await ScriptStore.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunIdempotentAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
 
@@ -50,7 +50,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
         RedisValue[] arguments = [leaseId, token.Value, revision, value, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await ScriptStore.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunIdempotentAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
 
@@ -62,7 +62,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await ScriptStore.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunIdempotentAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply;
     }
 
@@ -70,7 +70,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// <exception cref="StoreFailure">Redis didn't respond, or the name is in use for a different lock type.</exception>
     public async Task<Proclamation?> ReadLeaderAsync(LockKeys keys)
     {
-        var result = await ScriptStore.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false);
+        var result = await ScriptStore.RunIdempotentAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
         if (reply is not [var token, var since, var revision, var value])
             return null;

@@ -82,8 +82,7 @@ internal sealed class MultiLockAcquirer(
             return conflictAttempt;
 
         // Either all coordinators have received a grant, or at least one has received a failure. Their callers' tasks report the outcome.
-        var leases = await GetLeasesAsync(participants).ConfigureAwait(false);
-        return MultiLockAttempt.Acquired(leases);
+        return await GetOutcomeAsync(participants).ConfigureAwait(false);
     }
 
     private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks)
@@ -164,26 +163,35 @@ internal sealed class MultiLockAcquirer(
     }
 
     /// <summary>
-    /// Returns the coordinators' leases. If the reply was lost, each coordinator queries the outcome separately, so some can succeed while others
-    /// fail. In that case, this method releases the acquired locks and throws.
+    /// Returns the coordinators' leases. If the reply was lost, each coordinator queries the outcome and retries separately, so some can succeed while
+    /// others fail or find their lock held. In that case, this method releases the acquired locks, and throws or returns the conflict.
     /// </summary>
-    private static async Task<ILockLease[]> GetLeasesAsync(List<Participant> participants)
+    private static async Task<MultiLockAttempt> GetOutcomeAsync(List<Participant> participants)
     {
         var results = participants.ConvertAll(participant => participant.Caller.Task.AsTask());
+        ILockLease?[] leases;
         try
         {
-            var leases = await Task.WhenAll(results).ConfigureAwait(false);
-            if (Array.TrueForAll(leases, lease => lease is not null))
-                return leases!;
+            leases = await Task.WhenAll(results).ConfigureAwait(false);
         }
         catch (LockUnavailableException)
         {
-            foreach (var granted in results.Where(result => result is { IsCompletedSuccessfully: true, Result: not null }))
-                await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);
+            await ReleaseAcquiredAsync(results).ConfigureAwait(false);
             throw;
         }
 
-        throw new InvalidOperationException("A coordinator that was granted its lock has no lease.");
+        var conflictIndex = Array.IndexOf(leases, null);
+        if (conflictIndex < 0)
+            return MultiLockAttempt.Acquired(leases!);
+
+        await ReleaseAcquiredAsync(results).ConfigureAwait(false);
+        return MultiLockAttempt.Conflict(participants[conflictIndex].Lock.Name, retryAfter: null);
+    }
+
+    private static async Task ReleaseAcquiredAsync(List<Task<ILockLease?>> results)
+    {
+        foreach (var granted in results.Where(result => result is { IsCompletedSuccessfully: true, Result: not null }))
+            await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);
     }
 
     private sealed record Participant(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller);

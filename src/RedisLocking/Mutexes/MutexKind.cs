@@ -22,7 +22,8 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
-        var reply = await ScriptStore.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.ToMilliseconds(ttl)]).ConfigureAwait(false);
+        RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
+        var reply = await ScriptStore.RunIdempotentAsync(MutexScripts.Pin, _ => [keys.LockBytes], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
 

@@ -68,6 +68,8 @@ internal sealed class QuorumStore : ILockStore
 
     public ICallQueue? KeepAlives => null;
 
+    public void RetryAcquire(BatchedCall call) => throw new InvalidOperationException("A quorum cannot recover a lost reply.");
+
     public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
         // There's no queue to poll. Trying again requires a new ID, because each ID requests only one vote from each server.

@@ -13,6 +13,9 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     // The release script's reply for a released lock: 1, as an 8-byte big-endian integer.
     private static readonly RedisResult DeletedReply = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
 
+    // Limits how long a resent batch delays its callers if the operation deadline is very long. Their releases and renewals are retried later.
+    private static readonly TimeSpan MaxResendTime = TimeSpan.FromSeconds(10);
+
     /// <summary>Sends a batch and returns the reply.</summary>
     /// <exception cref="StoreFailure">The batch wasn't run before its deadline.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -27,11 +30,18 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (script.Script.IsDeleteIfEqual && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
         {
             batch.IsSent = true;
-            var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
-            if (isDeleted)
+            try
             {
-                runner.OnReplyReceived();
-                return DeletedReply;
+                var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
+                if (isDeleted)
+                {
+                    runner.OnReplyReceived();
+                    return DeletedReply;
+                }
+            }
+            catch (RedisConnectionException error) when (script.IsResent)
+            {
+                RecordLostReply(batch, error);
             }
 
             now = runner.Clock.Now;
@@ -75,6 +85,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
             return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
         }
+        catch (RedisConnectionException error) when (script.IsResent)
+        {
+            RecordLostReply(batch, error);
+            return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
+        }
         catch (Exception error) when (!isCluster && ServerErrors.IsCrossSlot(error))
         {
             runner.Connection.Cluster.SetResult(isCluster: true);
@@ -95,12 +110,28 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         || ServerErrors.NeedsServerIdentity(error)
         || script.Script.NeedsUndeclaredKeysFlag(error.Message);
 
+    private void RecordLostReply(ScriptBatch batch, RedisConnectionException error)
+    {
+        batch.LostReply = ServerErrors.ToFailure(error);
+        runner.Connection.OnNoReply();
+    }
+
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
-    private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
+    private async Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
     {
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
-        return runner.RunAsync(script.Script, GetKeys, arguments, batch.Deadline);
+        var resendDeadline = runner.Clock.Now + MaxResendTime;
+        var deadline = batch.LostReply is not null && resendDeadline < batch.Deadline ? resendDeadline : batch.Deadline;
+        try
+        {
+            return await runner.RunAsync(script.Script, GetKeys, arguments, deadline).ConfigureAwait(false);
+        }
+        catch (StoreFailure failure) when (script.IsResent && batch.LostReply is null && LostReplyRetry.CanRetry(failure, runner.Clock, deadline))
+        {
+            batch.LostReply = failure;
+            return await SendThroughRunnerAsync(batch, hasClusterKeys).ConfigureAwait(false);
+        }
 
         RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.CreateSlotsChanged();
     }

@@ -52,6 +52,9 @@ internal sealed record BatchedScript(
     /// <summary>Gets a value indicating whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
     public bool SupportsMixedTtls { get; private init; }
 
+    /// <summary>Gets a value indicating whether a batch is sent again if its connection breaks. A duplicate or delayed call must be harmless.</summary>
+    public bool IsResent { get; init; }
+
     /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>
     public RedisKey? Session { get; init; }
 

@@ -45,6 +45,26 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
     public void Send(BatchedCall call) => Send(call, skipsBatching: false);
 
+    /// <summary>Sends a completed call again within its original deadline. It bypasses the queue, whose deadlines must be in arrival order.</summary>
+    public async Task ResendAsync(BatchedCall call)
+    {
+        var batch = new ScriptBatch(this, _pending, _script);
+        batch.Add(call);
+        byte[]? replies;
+        try
+        {
+            replies = (byte[]?)await _runner.WaitForReplyAsync(_sender.SendAsync(batch).AsTask(), batch.Deadline).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            batch.IsAbandoned = true;
+            batch.Fail(HandleError(error));
+            return;
+        }
+
+        DeliverReplies(batch, replies, failure: null);
+    }
+
     public TimeSpan SentAt(BatchedCall call) => call.Deadline - _timeout;
 
     public void OnDue()
@@ -154,9 +174,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         }
         catch (Exception error)
         {
-            failure = ServerErrors.ToFailure(error, _script.Script);
-            if (failure.MayHaveRun)
-                _runner.Connection.OnNoReply();
+            failure = HandleError(error);
         }
 
         List<BatchedCall>? late = null;
@@ -168,6 +186,14 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         StartAll(next);
         DeliverReplies(batch, replies, failure);
         return next;
+    }
+
+    private StoreFailure HandleError(Exception error)
+    {
+        var failure = ServerErrors.ToFailure(error, _script.Script);
+        if (failure.MayHaveRun)
+            _runner.Connection.OnNoReply();
+        return failure;
     }
 
     private void DeliverReplies(ScriptBatch batch, byte[]? replies, StoreFailure? failure)

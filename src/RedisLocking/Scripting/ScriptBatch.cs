@@ -61,6 +61,9 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets a value indicating whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
+    /// <summary>Gets or sets the failure of a previous attempt that might have run, or null if the batch wasn't resent.</summary>
+    public StoreFailure? LostReply { get; set; }
+
     public RedisKey[] Keys => _keysByCount[Count] ??= new RedisKey[_script.GetKeyCount(Count)];
 
     /// <summary>Gets the arguments, which are valid after <see cref="Fill"/>.</summary>
@@ -164,7 +167,12 @@ internal sealed class ScriptBatch
             var reply = isSharedReply
                 ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokensPerLock)
                 : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);
-            if (reply == BatchedScript.ErrorReply)
+
+            // If a resent release doesn't find its lease, either the previous attempt released it, or it was already lost.
+            var isOutcomeUnknown = LostReply is not null && _script.Script.IsRelease && reply <= 0;
+            if (isOutcomeUnknown)
+                _calls[index].OnFailure(LostReply!);
+            else if (reply == BatchedScript.ErrorReply)
                 sendSeparately(_calls[index]);
             else
                 _calls[index].OnReply(reply);
@@ -173,6 +181,8 @@ internal sealed class ScriptBatch
 
     public void Fail(StoreFailure failure)
     {
+        if (LostReply is not null)
+            failure = failure.WithUnknownOutcome();
         for (var index = 0; index < Count; index++)
             _calls[index].OnFailure(failure);
     }
@@ -182,6 +192,7 @@ internal sealed class ScriptBatch
         ReplyAwaiter = default;
         Next = null;
         IsSent = false;
+        LostReply = null;
         _hasMixedTerms = false;
         Array.Clear(_calls, 0, Count);
         Count = 0;

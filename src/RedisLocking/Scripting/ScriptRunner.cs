@@ -7,8 +7,8 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that might
-/// have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>. As an exception, this class can send the idempotent
-/// leave script, which removes a lease ID from a lock and its queue, through both of the connection's clients, the main one and the spare.
+/// have run is retried only by <see cref="RunIdempotentAsync"/>. Every client exception is converted to a <see cref="StoreFailure"/>. The idempotent
+/// leave script, which removes a lease ID from a lock and its queue, can be sent through both of the connection's clients, the main one and the spare.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
@@ -61,8 +61,13 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return RunAsync(scriptCall, static (client, call) => call.SendAsync(client), deadline, script);
     }
 
+    /// <summary>Runs a script for which a duplicate or delayed call is harmless, and also retries it after a lost reply.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
+    public Task<RedisResult> RunIdempotentAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline) =>
+        LostReplyRetry.RunAsync(() => RunAsync(script, getKeys, arguments, deadline), clock, deadline);
+
     /// <summary>
-    /// Runs an arbitrary call with the same retry rules. <paramref name="send"/> sends <paramref name="call"/> once per attempt, and error messages
+    /// Runs an arbitrary call at most once. <paramref name="send"/> sends <paramref name="call"/> once per attempt, and error messages
     /// refer to the files of <paramref name="script"/>.
     /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>

@@ -34,4 +34,13 @@ internal sealed class StoreFailure : Exception
     /// the keys of multiple locks, and a Cluster needs a separate call for each lock.
     /// </summary>
     public static StoreFailure CreateSlotsChanged() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
+
+    /// <summary>Returns a copy of this failure for a call whose previous attempt might have run.</summary>
+    public StoreFailure WithUnknownOutcome() => new(Message, mayHaveRun: true, InnerException)
+    {
+        LockProblem = LockProblem,
+        IsOtherKind = IsOtherKind,
+        IsSessionOver = IsSessionOver,
+        IsPermanent = IsPermanent,
+    };
 }

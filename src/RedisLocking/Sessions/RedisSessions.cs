@@ -59,8 +59,9 @@ internal sealed class RedisSessions
             var session = new RedisSession(layout, ttl, _runner.Keys, _sessionStore, _services, this);
             return await OpenAsync(session, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
+        catch (Exception failure) when (failure is StoreFailure or LockUnavailableException or LockConflictException)
         {
+            // The session's key is unique, so a conflict means that a lost attempt reached Redis just before its retry.
             var cause = failure.InnerException as StoreFailure ?? failure;
             throw new LockUnavailableException(_runner.Keys.ForSession(id).Name, $"No session could be opened: {cause.Message}.", failure);
         }

@@ -138,7 +138,9 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Delayed_call_does_not_take_over_the_records_of_the_next_request()
     {
         var late = _network.DetainNextRequestContaining(":answer");
-        await Should.ThrowAsync<LockUnavailableException>(() => TryAcquireAsync(Records));
+        var retried = await TryAcquireAsync(Records);
+        retried.Records.ShouldBeNull();
+        await retried.Lease.ShouldNotBeNull().ReleaseAsync();
         await using var next = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
         await _others.Answers.BeginAsync("key", next.FencingToken, Content, Day);
 

@@ -240,11 +240,13 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     public async Task A_failed_release_is_logged_counted_and_swept()
     {
         var lease = (await TryAcquireAsync("mutex"))!;
+        await _network.RefuseConnectionsAsync();
         _network.DetainNextRequestContaining(lease.LeaseId);
 
         await lease.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
+        _network.AcceptConnections();
         await Eventually.BecomesTrueAsync(async () => !(await Server.GetKeysAsync()).Contains(Key), "the lock is swept");
         CountReleases("unavailable").ShouldBe(1);
     }

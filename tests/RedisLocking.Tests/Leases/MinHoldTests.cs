@@ -54,10 +54,12 @@ public sealed class MinHoldTests : LostReplyTestBase
     {
         var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithTestTimeout()) : null;
+        await Peer.Network.RefuseConnectionsAsync();
         var lostRelease = Peer.Network.DetainNextRequestContaining(ReleasedMarker);
 
         await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithTestTimeout());
 
+        Peer.Network.AcceptConnections();
         await Eventually.BecomesTrueAsync(() => Peer.Locks.SweepCount == 0, "the release was retried");
         await ShouldKeepRemainderAsync();
         await lostRelease.DeliverAsync().WithTestTimeout();

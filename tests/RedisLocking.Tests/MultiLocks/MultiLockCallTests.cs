@@ -66,15 +66,28 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Multi_lock_call_that_arrives_after_its_timeout_leaves_no_lock_held()
+    public async Task Multi_lock_call_that_arrives_after_its_retry_leaves_no_lock_held()
     {
         var detained = _peer.Network.DetainNextRequestContaining("{b}");
-        await Should.ThrowAsync<LockUnavailableException>(() => CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout());
+        var lease = await CreateMixedLock(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await detained.Caught.WithTestTimeout();
 
         await detained.DeliverAsync();
 
         await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Retry_of_a_lost_multi_lock_call_releases_the_other_locks_if_one_is_held()
+    {
+        await using var second = await _others.Locks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detained = _peer.Network.DetainNextRequestContaining("{b}");
+
+        (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+
+        await detained.Caught.WithTestTimeout();
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{b}"]);
     }
 
     [Fact]

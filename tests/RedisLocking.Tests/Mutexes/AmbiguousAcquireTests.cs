@@ -38,6 +38,19 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Lost_acquire_is_retried_and_swept_if_it_arrives_after_the_release()
+    {
+        var lostCall = _proxy.DetainNextRequestContaining("{order:42}");
+        var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+
+        await lostCall.DeliverAsync().WithTestTimeout();
+
+        (await Server.CliAsync("GET", "locks:token")).Number.ShouldBeGreaterThan(lease.FencingToken.Value);
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was swept");
+    }
+
+    [Fact]
     public async Task Acquire_whose_lost_reply_cannot_be_recovered_is_swept_after_Redis_is_reachable_again()
     {
         await _proxy.RefuseConnectionsAsync();
@@ -86,6 +99,23 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
 
         await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
         holder.ThrowIfLost();
+    }
+
+    [Fact]
+    public async Task Release_is_resent_if_the_connection_drops_while_its_script_is_loaded()
+    {
+        // A waiter marks the lock, so that its release needs a script on every server.
+        await using var others = Providers.Open(Server);
+        var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var next = others.Mutex("order:42").RunAsync(TimeSpan.FromMinutes(1), (_, _) => Task.CompletedTask);
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains("locks:{order:42}:queue"), "the waiter is queued");
+        await Server.CliAsync("SCRIPT", "FLUSH");
+        var lostCall = _proxy.DetainNextRequestContaining("\r\nEVAL\r\n");
+
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+
+        await lostCall.Caught.WithTestTimeout();
+        await next.WithTestTimeout();
     }
 
     [Fact]

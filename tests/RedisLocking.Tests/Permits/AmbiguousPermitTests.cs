@@ -114,12 +114,12 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Permit_release_that_never_arrives_throws_and_frees_the_lock(string kind)
+    public async Task Permit_release_that_never_arrives_is_resent_and_frees_the_lock(string kind)
     {
         var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = _peer.Network.DetainNextRequestContaining("{catalog}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithTestTimeout());
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await detained.Caught.WithTestTimeout();
         await Server.UntilNothingIsLeftAsync();

@@ -65,7 +65,7 @@ internal sealed class PermitStore : IAsyncDisposable
 
         // A question mark after an ID makes it join the queue if the lock is held.
         var joiningIds = ids.Select(id => (RedisValue)(id + "?"));
-        var replies = await _store.RunAsync(
+        var replies = await _store.RunIdempotentAsync(
             PermitScripts.Default.Acquire,
             _ => [CounterKey, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
             [TtlMilliseconds, TokenCount, HandoffWindowMilliseconds, _store.WakeChannelPrefix, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);

@@ -60,10 +60,12 @@ public sealed class UpgradeAndDowngradeLostReplyTests : LostReplyTestBase
     public async Task Lost_release_of_an_upgraded_writer_leaves_no_reader_behind()
     {
         var writer = await (await AcquireReaderAsync()).UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
+        await Peer.Network.RefuseConnectionsAsync();
         var detained = Peer.Network.DetainNextRequestContaining("{catalog}");
 
         await Should.ThrowAsync<LockUnavailableException>(() => writer.ReleaseAsync().WithTestTimeout());
 
+        Peer.Network.AcceptConnections();
         await detained.Caught.WithTestTimeout();
         await Server.UntilNothingIsLeftAsync();
         await detained.DeliverAsync();
