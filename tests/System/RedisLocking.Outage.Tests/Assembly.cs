@@ -1,0 +1,2 @@
+// Each test already runs many applications concurrently.
+[assembly: CollectionBehavior(DisableTestParallelization = true)]

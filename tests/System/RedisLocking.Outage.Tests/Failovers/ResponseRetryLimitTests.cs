@@ -1,0 +1,70 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Outage.Tests.Oracle;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Outage.Tests.Failovers;
+
+/// <summary>Verifies each limit of the retries for an idempotent response. Redis never recovers, and the other limits are an hour.</summary>
+[Tier.System]
+public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public Task Response_is_sent_without_being_stored_after_MaxOutage() =>
+        ShouldRespondAsync(ttl: Hour, maxOutage: TimeSpan.FromSeconds(5), _ => RejectWritesAsync());
+
+    [Fact]
+    public Task Response_is_sent_without_being_stored_when_the_lease_is_lost() =>
+        ShouldRespondAsync(ttl: TimeSpan.FromSeconds(10), maxOutage: Hour, _ => RejectWritesAsync());
+
+    [Fact]
+    public Task Response_is_sent_without_being_stored_if_Redis_is_full() =>
+        ShouldRespondAsync(ttl: Hour, maxOutage: Hour, _ => Server.CliAsync("CONFIG", "SET", "maxmemory", "1"));
+
+    [Fact]
+    public async Task Response_is_sent_without_being_stored_when_the_provider_is_disposed()
+    {
+        var disposal = Task.CompletedTask;
+        await ShouldRespondAsync(ttl: Hour, maxOutage: Hour, async locks =>
+        {
+            await RejectWritesAsync();
+            disposal = DisposeDuringRetriesAsync(locks);
+        });
+        await disposal;
+    }
+
+    private async Task DisposeDuringRetriesAsync(ILockProvider locks)
+    {
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.CliAsync("INFO", "errorstats")).Text!.Contains("NOREPLICAS", StringComparison.Ordinal), "a write was rejected");
+        await ((IAsyncDisposable)locks).DisposeAsync();
+    }
+
+    private async Task RejectWritesAsync() => await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
+
+    private async Task ShouldRespondAsync(TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault)
+    {
+        var builder = Applications.CreateBuilder(new TrialSettings(Server.Endpoint, KeyPrefix: "locks", HasLongDeadline: false, HasLongLeases: false));
+        builder.Services.Configure<RedisLockOptions>(options =>
+        {
+            options.Ttl = ttl;
+            options.MaxOutage = maxOutage;
+        });
+        await using var app = builder.Build();
+        app.MapPost("/warm-up", [Locked("warm-up")] () => "ready");
+        app.MapPost("/payments", [Idempotent] async (ILockProvider locks) =>
+        {
+            await injectFault(locks);
+            return "paid";
+        });
+        await app.StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.First()), DefaultRequestHeaders = { { "Idempotency-Key", "payment-1" } } };
+        await Eventually.BecomesTrueAsync(async () => (await http.PostAsync("/warm-up", content: null)).IsSuccessStatusCode, "Redis is connected");
+
+        using var response = await http.PostAsync("/payments", content: null).WithTestTimeout();
+
+        (await response.Content.ReadAsStringAsync()).ShouldBe("paid");
+    }
+}
