@@ -108,7 +108,10 @@ public sealed class RedisLockOptions : IRedisOptions
     /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown.
     /// </summary>
     /// <value>Zero or more. The default is 15 s.</value>
-    /// <remarks>With zero, the wait fails as soon as an operation fails. Ignored until the provider has connected once.</remarks>
+    /// <remarks>
+    /// With zero, the wait fails as soon as an operation fails. Ignored until the provider has connected once. The value also limits how long an
+    /// idempotent request retries storing its response in Redis.
+    /// </remarks>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
