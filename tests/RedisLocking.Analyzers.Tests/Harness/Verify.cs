@@ -78,7 +78,9 @@ internal static class Verify
         var operation = (await action.GetOperationsAsync(CancellationToken.None)).OfType<ApplyChangesOperation>().ShouldHaveSingleItem();
         var changed = operation.ChangedSolution.GetProject(project.Id)!;
         var document = changed.Documents.Single(document => document.Name == "Application.cs");
-        (await document.GetTextAsync()).ToString().ShouldBe(expected.ReplaceLineEndings("\n"));
+
+        // The formatter inserts the line ending of the operating system.
+        (await document.GetTextAsync()).ToString().ReplaceLineEndings("\n").ShouldBe(expected.ReplaceLineEndings("\n"));
         (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(remaining => remaining.Id == ruleId);
     }
 
