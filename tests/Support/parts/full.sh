@@ -5,6 +5,7 @@
 #
 # STAGE ci          "tests/run.sh ci"
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
+#       outages     every case of the outage oracle, and 20 planned failovers
 #       models      the models of the protocols
 #       alerts      the alerts of the chart in Prometheus
 #       kubernetes  the chart on an API server, and its replicated Redis
@@ -12,8 +13,6 @@
 #       wine        the Windows build of .NET
 #
 # The default is all stages.
-
-. tests/Support/parts/jobs.sh
 
 for stage in "$@"; do
   is_among "$stage" "${full_stages[@]:?}" || usage "'$stage' is not a stage."
@@ -26,13 +25,18 @@ unset REDIS_TEST_IMAGE
 # shellcheck disable=SC2034 # results.sh reads it.
 skips_fail=true
 
-mapfile -t least_targets < <(all_targets | grep ':least$')
-for stage in "$@"; do
-  case $stage in
-    least) arguments=(only "${least_targets[@]}") ;;
-    kubernetes) arguments=(kubernetes cluster replication) ;;
-    pods) arguments=(pods chart) ;;
-    *) arguments=("$stage") ;;
+run_stage() {
+  local least_targets
+  case $1 in
+    least)
+      mapfile -t least_targets < <(all_targets | grep ':least$')
+      run_command only "${least_targets[@]}"
+      ;;
+    outages) OUTAGE_CASES=all PLANNED_FAILOVERS=20 run_command only Outage.Tests ;;
+    kubernetes) run_command kubernetes cluster replication ;;
+    pods) run_command pods chart ;;
+    *) run_command "$1" ;;
   esac
-  measure "full $stage" run_command "${arguments[@]}"
-done
+}
+
+for stage in "$@"; do measure "full $stage" run_stage "$stage"; done

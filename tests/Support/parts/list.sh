@@ -9,7 +9,7 @@ describe() {
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
     ci) echo '40 min|the build, every tier, lint, databases, servers, native, clients and net11' ;;
-    full) echo '90 min|ci, all tests on the oldest supported client, models, alerts, kubernetes, pods and wine' ;;
+    full) echo '90 min|ci, all tests on the oldest supported client, all outage cases, models, alerts, kubernetes, pods and wine' ;;
     net11) echo '5 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
     wine) echo '15 min|the demo, the tool, and the quick tests of Locks and Requests on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;

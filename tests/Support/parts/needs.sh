@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci least models alerts kubernetes pods wine)
+full_stages=(ci least outages models alerts kubernetes pods wine)
 
 ci_servers=(conda:redis=8 conda:valkey=9)
 
@@ -18,7 +18,7 @@ needs_of() {
     models) echo spin gcc ;;
     lint) echo shellcheck actionlint ;;
     simulate) echo dotnet git ;;
-    faults | local | least) echo dotnet redis-server ;;
+    faults | local | least | outages) echo dotnet redis-server ;;
     dotnet-test) echo dotnet redis-server git ;;
     databases) needs_of mongodb && needs_of mysql ;;
     mongodb | mysql) echo dotnet redis-server postgresql "$1" ;;
