@@ -5,7 +5,7 @@
 #
 #   Tier=Unit, Tier=Redis        the target dotnet-test, which calls "dotnet test" on the Release build
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
-#   Category=Databases           the command databases
+#   Category=Databases           the command databases, on MongoDB
 #
 # It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, .NET 11, the newest Redis and Valkey, the native
 # file of the tool, the clients and the linters. "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
@@ -31,7 +31,6 @@ run_command suite ci
 tune_for_short_programs
 suite=ci run_queue 2 <<JOBS || stop "A command did not run to its end."
 run_command net11
-run_command databases mysql --no-build
 run_command native --no-build
 run_command databases mongodb --no-build
 run_command servers features ${ci_servers[*]:?} --no-build

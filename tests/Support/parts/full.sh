@@ -6,6 +6,7 @@
 # STAGE ci          "tests/run.sh ci"
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
 #       outages     every case of the outage oracle, and 20 planned failovers
+#       mysql       the fences on MySQL. CI runs them on MariaDB
 #       models      the models of the protocols
 #       alerts      the alerts of the chart in Prometheus
 #       kubernetes  the chart on an API server, and its replicated Redis
@@ -33,6 +34,7 @@ run_stage() {
       run_command only "${least_targets[@]}"
       ;;
     outages) OUTAGE_CASES=all PLANNED_FAILOVERS=20 run_command only Outage.Tests ;;
+    mysql) run_command databases mysql ;;
     kubernetes) run_command kubernetes cluster replication ;;
     pods) run_command pods chart ;;
     *) run_command "$1" ;;

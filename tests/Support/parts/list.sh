@@ -8,9 +8,9 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
-    ci) echo '40 min|the build, every tier, lint, databases, servers, native, clients and net11' ;;
-    full) echo '90 min|ci, all tests on the oldest supported client, all outage cases, models, alerts, kubernetes, pods and wine' ;;
-    net11) echo '5 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
+    ci) echo '50 min|the build, every tier, lint, MongoDB, servers, native, clients and net11' ;;
+    full) echo '2 h|ci, all tests on the oldest supported client, all outage cases, MySQL, models, alerts, kubernetes, pods and wine' ;;
+    net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
     wine) echo '15 min|the demo, the tool, and the quick tests of Locks and Requests on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
@@ -61,7 +61,9 @@ print_target() {
 [ $# -eq 0 ] || usage "'$1' is no option."
 
 echo "Commands, with their time on two cores after the build:"
-for target in system campaign ci full net11 wine databases servers native clients alerts kubernetes pods lint models faults simulate; do print_target $target; done
+for target in system campaign ci full net11 wine databases servers native clients alerts kubernetes pods lint models faults simulate; do
+  print_target $target
+done
 
 printf '\nParts of system, campaign and ci. The time of a project is for all of its tiers:\n'
 for target in $(targets_of ci); do
