@@ -9,5 +9,5 @@ export DOTNET_ROOT="Z:${windows_root//\//\\}"
 export WINEPATH=$DOTNET_ROOT
 export DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU=$icu_version
 
-# If an exception passes through native frames, as that of a failed synchronous test does, Wine 8 can terminate the thread. The process then hangs.
+# If an exception passes through native frames, Wine 8 can terminate the thread. The process then hangs.
 timeout --verbose --foreground 15m wine64 "$windows_root/dotnet.exe" "$@" </dev/null 2>&1 | cat

@@ -8,15 +8,11 @@ if [ -x "$net11_root/dotnet" ]; then exit 0; fi
 if [ "${1:-}" = --check ]; then exit 1; fi
 
 # shellcheck disable=SC2016 # MSBuild expands the property.
-download_packages "$net11_version" Microsoft.{NETCore,AspNetCore}.App.Runtime.'$(NETCoreSdkPortableRuntimeIdentifier)'
+install_frameworks "$net11_root" "$net11_version" '$(NETCoreSdkPortableRuntimeIdentifier)'
 
-core=$net11_root/shared/Microsoft.NETCore.App/$net11_version
-web=$net11_root/shared/Microsoft.AspNetCore.App/$net11_version
 resolver=$net11_root/host/fxr/$net11_version
-mkdir -p "$core" "$web" "$resolver"
-cp "$packages"/microsoft.netcore.app.runtime.*/*/runtimes/*/{native,lib/net11.0}/* "$core"
-cp "$packages"/microsoft.aspnetcore.app.runtime.*/*/runtimes/*/lib/net11.0/* "$web"
-mv "$core/libhostfxr.so" "$resolver"
+mkdir -p "$resolver"
+mv "$net11_root/shared/Microsoft.NETCore.App/$net11_version/libhostfxr.so" "$resolver"
 
 # The dotnet executable of any version loads the runtime from its own folder. It's copied last, because it marks the installation as complete.
 cp --dereference "$(command -v dotnet)" "$net11_root/dotnet"

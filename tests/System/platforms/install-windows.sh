@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Windows build of .NET from conda-forge, and creates a Wine prefix. With --check, it only reports whether both exist.
+# Installs the Windows build of .NET, and creates a Wine prefix. With --check, it only reports whether both exist.
 set -euo pipefail
 # shellcheck source=tests/System/platforms/runtimes.sh
 . "$(dirname "$0")/runtimes.sh"
@@ -7,9 +7,13 @@ set -euo pipefail
 if [ -e "$wine_folder/installed" ]; then exit 0; fi
 if [ "${1:-}" = --check ]; then exit 1; fi
 
-# The SDK package contains dotnet.exe.
-micromamba create --yes --quiet --prefix "$wine_folder/runtime" --override-channels --channel conda-forge --platform win-64 \
-  dotnet-sdk=10.0.100 dotnet-aspnetcore=10.0.0
+# The SDK package contains dotnet.exe. The current patch of the frameworks comes from NuGet.
+micromamba create --yes --quiet --prefix "$wine_folder/runtime" --override-channels --channel conda-forge --platform win-64 dotnet-sdk=10.0.100
+install_frameworks "$windows_root" "$windows_version" win-x64
+
+# Wine 8 crashes if an exception passes through the native code that invokes a method by reflection. This switch selects managed code instead.
+echo '{ "runtimeOptions": { "configProperties": { "Switch.System.Reflection.ForceEmitInvoke": true } } }' \
+  >"$windows_root/shared/Microsoft.NETCore.App/$windows_version/Microsoft.NETCore.App.runtimeconfig.json"
 
 # Windows includes ICU, but Wine doesn't. .NET needs it for IANA time zone names.
 download_packages "$icu_version" Microsoft.ICU.ICU4C.Runtime.win-x64

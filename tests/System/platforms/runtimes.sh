@@ -10,6 +10,7 @@ net11_root=$cache/net11/$net11_version
 
 wine_folder=$cache/wine
 windows_root=$wine_folder/runtime/dotnet
+windows_version=10.0.12
 icu_version=72.1.0.3
 
 # Selects a dedicated Wine prefix. The overrides disable the download of Gecko, menu entries and the crash dialog.
@@ -19,9 +20,11 @@ configure_wine() {
   PATH=$PATH:/usr/lib/wine
 }
 
+packages=''
+
 # Downloads NuGet packages, and sets $packages to a folder that contains them until the script exits: download_packages VERSION PACKAGE...
 download_packages() {
-  packages=$(mktemp -d)
+  packages=${packages:-$(mktemp -d)}
   trap 'rm -rf "$packages"' EXIT
   cat >"$packages/Download.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
@@ -34,4 +37,13 @@ download_packages() {
 </Project>
 XML
   dotnet restore "$packages" --packages "$packages" --verbosity quiet
+}
+
+# Adds .NET and ASP.NET Core to an installation, from their runtime packs: install_frameworks ROOT VERSION RUNTIME_IDENTIFIER
+install_frameworks() {
+  local core=$1/shared/Microsoft.NETCore.App/$2 web=$1/shared/Microsoft.AspNetCore.App/$2
+  download_packages "$2" Microsoft.{NETCore,AspNetCore}.App.Runtime."$3"
+  mkdir -p "$core" "$web"
+  cp "$packages"/microsoft.netcore.app.runtime.*/*/runtimes/*/{native,lib/*}/* "$core"
+  cp "$packages"/microsoft.aspnetcore.app.runtime.*/*/runtimes/*/lib/*/* "$web"
 }
