@@ -25,14 +25,18 @@ internal static class LostReplyRetry
             {
                 reply = await send().ConfigureAwait(false);
             }
-            catch (StoreFailure failure) when (CanRetry(failure, clock, deadline))
+            catch (StoreFailure failure)
             {
-                lostReply = failure;
-                continue;
-            }
-            catch (StoreFailure failure) when (lostReply is not null)
-            {
-                throw failure.WithUnknownOutcome();
+                // Don't split this into two filtered catch clauses. In optimized code, the second one then throws NullReferenceException.
+                if (CanRetry(failure, clock, deadline))
+                {
+                    lostReply = failure;
+                    continue;
+                }
+
+                if (lostReply is not null)
+                    throw failure.WithUnknownOutcome();
+                throw;
             }
 
             if (lostReply is not null && isAmbiguous?.Invoke(reply) is true)
