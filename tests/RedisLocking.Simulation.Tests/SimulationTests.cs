@@ -66,6 +66,11 @@ public sealed class SimulationTests
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {
         var startInfo = new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
+
+        // The test runner turns off optimizations that an application has. The seeds run long enough to test the optimized code.
+        startInfo.Environment.Remove("DOTNET_TieredPGO");
+        startInfo.Environment.Remove("DOTNET_TC_CallCountThreshold");
+
         using var process = Process.Start(startInfo)!;
         return await process.StandardOutput.ReadToEndAsync();
     }
