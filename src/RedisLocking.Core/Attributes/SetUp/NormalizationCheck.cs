@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
@@ -11,7 +12,7 @@ internal static class NormalizationCheck
 {
     private static readonly bool CanNormalize = "e\u0301".Normalize(NormalizationForm.FormC) == "\u00e9";
 
-    private static bool _wasLogged;
+    private static readonly OnceFlag Logged = new();
 
     /// <summary>Logs a warning for the first affected template of the process.</summary>
     public static void WarnIfAffected(IEnumerable<LockTemplate> templates, ILoggerFactory? loggerFactory)
@@ -21,8 +22,7 @@ internal static class NormalizationCheck
         if (templates.FirstOrDefault(UsesNormalization) is not { } template)
             return;
 
-        var wasLogged = Interlocked.Exchange(ref _wasLogged, true);
-        if (!wasLogged)
+        if (Logged.TrySet())
             loggerFactory.CreateLogger(SetUpLog.Category).NormalizationUnavailable(template.ToString());
     }
 
