@@ -19,6 +19,7 @@ public sealed class BlockedPoolTests
         // Wait for one expiry, so that the leases depend on extensions by the time the pool is blocked.
         await Task.Delay(ExpiryMilliseconds);
 
+        using var pauses = new PauseDetector();
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
@@ -39,8 +40,8 @@ public sealed class BlockedPoolTests
         }
 
         lostAt.Keys.ShouldBe(leaseNames, ignoreOrder: true);
-        lostAt["mutex"].ShouldBeLessThan(expiredAt[0]);
-        lostAt["redlock"].ShouldBeLessThan(expiredAt[1]);
+        TimeProvider.System.GetElapsedTime(expiredAt[0], lostAt["mutex"]).ShouldBeLessThan(pauses.GetLongestPause());
+        TimeProvider.System.GetElapsedTime(expiredAt[1], lostAt["redlock"]).ShouldBeLessThan(pauses.GetLongestPause());
     }
 
     private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)

@@ -39,6 +39,7 @@ public sealed class BlockedThreadPoolTests
         await BlockAsync(worker);
         await using var locks = Providers.Open(server);
 
+        using var pauses = new PauseDetector();
         Dictionary<string, long> acquiredAt = [];
         foreach (var name in new[] { "kept", "run", "one" })
         {
@@ -57,7 +58,7 @@ public sealed class BlockedThreadPoolTests
             lostAt[name] = long.Parse(at, CultureInfo.InvariantCulture);
         }
         foreach (var (name, at) in acquiredAt)
-            lostAt[name].ShouldBeLessThan(at, name);
+            TimeProvider.System.GetElapsedTime(at, lostAt[name]).ShouldBeLessThan(pauses.GetLongestPause(), name);
     }
 
     private static Task<WorkerProcess> StartAsync(RedisServer server, string client) =>

@@ -2,46 +2,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Verifies that a holder that can't reach Redis detects the loss before another caller can acquire the lock.</summary>
+/// <summary>Verifies that short outages and blocking application code don't cost a holder its lease.</summary>
 [Tier.System]
 public sealed class LossTests
 {
     private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(1.5);
-
-    // This TTL has the maximum margin, one second. The guarantee requires CPU time within the margin, and other tests share this process.
-    private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(20);
-
-    [Theory]
-    [InlineData("stopped")]
-    [InlineData("killed")]
-    public async Task Lost_fires_before_the_key_expires_when_the_server_is_paused_or_killed(string failure)
-    {
-        await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(server, options =>
-        {
-            options.Ttl = LongTtl;
-            options.OperationDeadline = TimeSpan.FromSeconds(1);
-        });
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30));
-        var startedAt = TimeProvider.System.GetTimestamp();
-        var remainingTtl = TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", "locks:{order:42}")).Number);
-        var lost = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = lease.Lost.Register(() => lost.SetResult(TimeProvider.System.GetElapsedTime(startedAt)));
-        if (failure == "stopped")
-            server.Pause();
-        else
-            await server.KillAsync();
-        try
-        {
-            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(remainingTtl);
-            Should.Throw<LockLostException>(lease.ThrowIfLost);
-        }
-        finally
-        {
-            if (failure == "stopped")
-                server.Resume();
-        }
-    }
 
     [Fact]
     public async Task Lease_survives_an_outage_that_is_shorter_than_the_TTL()

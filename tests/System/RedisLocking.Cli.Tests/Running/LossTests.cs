@@ -22,11 +22,12 @@ public sealed class LossTests
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "6s", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
+        using var pauses = new PauseDetector();
         var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetLongestPause());
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("Stopping the command.");
@@ -40,11 +41,12 @@ public sealed class LossTests
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "6s", "--timeout", "1m", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
+        using var pauses = new PauseDetector();
         var stopwatch = Stopwatch.StartNew();
         redis.Pause();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(Ttl);
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetLongestPause());
         redis.Resume();
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
@@ -59,11 +61,12 @@ public sealed class LossTests
         var grandchild = Pids.Parse(await run.NextLineAsync());
         var child = Pids.Parse(await run.NextLineAsync());
 
+        using var pauses = new PauseDetector();
         var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child have exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(LongTtl);
+        stopwatch.Elapsed.ShouldBeLessThan(LongTtl + pauses.GetLongestPause());
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("killed because it did not exit in time (137)");

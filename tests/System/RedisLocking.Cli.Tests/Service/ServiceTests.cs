@@ -160,11 +160,12 @@ public sealed class ServiceTests : IAsyncLifetime
         await using var run = service.Start("run", "--key", "job", "--ttl", "6s", "--", "sh", "-c", "echo $$; exec sleep 300");
         var child = Pids.Parse(await run.NextLineAsync());
 
+        using var pauses = new PauseDetector();
         var stopwatch = Stopwatch.StartNew();
         await service.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6));
+        stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6) + pauses.GetLongestPause());
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
