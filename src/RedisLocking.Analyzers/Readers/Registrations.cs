@@ -9,6 +9,7 @@ internal sealed class Registrations(AnalyzedProject project)
     private const string EndpointExtensionsType = "LockingServiceCollectionExtensions";
     private const string IdempotencyExtensionsType = "IdempotencyServiceCollectionExtensions";
     private const string HostBuilderExtensionsType = "RedisLocksHostBuilderExtensions";
+    private const string ServiceCollectionExtensionsType = "RedisLocksServiceCollectionExtensions";
     private const string MediatRExtensionsType = "MediatRLockingExtensions";
 
     /// <summary>Returns advice with the call to add, or null if the call exists or might be in another project.</summary>
@@ -38,7 +39,7 @@ internal sealed class Registrations(AnalyzedProject project)
     private string? PreferAddRedisLocks(string originalAdvice, string package)
     {
         var hasPackage = project.References(package);
-        if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks"))
+        if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks") || HasCallTo(ServiceCollectionExtensionsType, "AddRedisLocks"))
             return hasPackage ? null : $"add the package {package}";
 
         var shouldCallAddRedisLocks = project.References("RedisLocking") && !project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking");

@@ -17,7 +17,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
 /// Provides extension methods that register a Redis <see cref="ILockProvider"/> and its <see cref="ILockAdministration"/> as singletons.
-/// In an application with a host, call <c>builder.AddRedisLocks()</c> instead.
+/// For the default provider, call <c>AddRedisLocks</c> instead.
 /// </summary>
 /// <remarks>
 /// At startup, the host validates the options and connects. It waits at most 3 s for Redis, and then starts even without a connection.

@@ -1,10 +1,6 @@
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 using RedisLocking;
-using RedisLocking.Configuration;
 using RedisLocking.Core.Attributes.Providers;
-using RedisLocking.DependencyInjection;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -48,8 +44,7 @@ public static class RedisLocksHostBuilderExtensions
         this IHostApplicationBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        ValidateConnectionName(connectionName);
-        AddServices(builder.Services, connectionName, configure);
+        builder.Services.AddRedisLocks(connectionName, configure);
         return builder;
     }
 
@@ -57,71 +52,8 @@ public static class RedisLocksHostBuilderExtensions
     public static IHostBuilder AddRedisLocks(this IHostBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        ValidateConnectionName(connectionName);
+        RedisLocksServiceCollectionExtensions.ValidateConnectionName(connectionName);
         AttributeGuards.PrepareAdapters();
-        return builder.ConfigureServices((_, services) => AddServices(services, connectionName, configure));
-    }
-
-    // The message doesn't include the argument, because a connection string might contain a password.
-    private static void ValidateConnectionName(string? connectionName)
-    {
-        if (connectionName is null)
-            return;
-
-        var looksLikeConnectionString = connectionName.AsSpan().ContainsAny(":,=");
-        if (looksLikeConnectionString || string.IsNullOrWhiteSpace(connectionName))
-        {
-            throw new ArgumentException(
-                "AddRedisLocks takes the name of a connection string, such as \"Redis\" for ConnectionStrings:Redis in the configuration. "
-                + "To specify the connection string itself, write AddRedisLocks(configure: options => options.ConnectionString = …).",
-                nameof(connectionName));
-        }
-    }
-
-    private static void AddServices(IServiceCollection services, string? connectionName, Action<RedisLockOptions>? configure)
-    {
-        services.AddProvider(key: null, builder => AddOptionSources(builder, connectionName, configure), connection: null, connectionName);
-
-        // Insert the default first, so that the application can override it before or after this call.
-        var defaultPolicies = new ConfigureOptions<LockPolicies>(static policies => policies.AcceptAnyValue = true);
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<LockPolicies>>(defaultPolicies));
-        if (connectionName is not null)
-            services.AddHostedService<ConnectionStringCheck>();
-        AttributeGuards.AddAdapters(services);
-    }
-
-    private static void AddOptionSources(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure)
-    {
-        builder.Configure<IConfiguration>((options, configuration) =>
-        {
-            BindSection(options, configuration);
-            options.AdaptsToLatency = true;
-            configure?.Invoke(options);
-        });
-        builder.PostConfigure<IConfiguration>((options, configuration) =>
-        {
-            ApplyNamedConnectionString(options, configuration, connectionName);
-            options.SettingWarnings = [.. options.SettingWarnings, .. MisplacedSettings.GetWarnings(configuration, options)];
-        });
-    }
-
-    private static void BindSection(RedisLockOptions options, IConfiguration configuration)
-    {
-        // The binder calls every property setter, even if the section lacks the key, so it would always set IsLocalPassBudgetSet.
-        var section = configuration.GetSection(RedisLockSection.DefaultName);
-        var isBudgetSet = options.IsLocalPassBudgetSet || section[nameof(options.LocalPassBudget)] is not null;
-        RedisLockSection.Bind(section, options);
-        options.IsLocalPassBudgetSet = isBudgetSet;
-    }
-
-    private static void ApplyNamedConnectionString(RedisLockOptions options, IConfiguration configuration, string? connectionName)
-    {
-        var needsConnectionString = options is { ConnectionString: null, Quorum.Count: 0 };
-        if (!needsConnectionString || connectionName is null)
-            return;
-
-        var connectionString = configuration.GetConnectionString(connectionName);
-        if (!string.IsNullOrWhiteSpace(connectionString))
-            options.ConnectionString = connectionString;
+        return builder.ConfigureServices((_, services) => services.AddRedisLocks(connectionName, configure));
     }
 }
