@@ -22,56 +22,43 @@ internal sealed class Registrations(AnalyzedProject project)
 
         var isRequest = place == Place.Request;
         var package = isRequest ? "RedisLocking.MediatR" : "RedisLocking.AspNetCore";
-        var advice = isRequest ? FindRequestAdvice() : FindEndpointAdvice(attribute);
-        if (advice is null)
+        var lacksOlderCall = isRequest ? LacksRequestRegistration() : LacksEndpointRegistration(attribute);
+        if (!lacksOlderCall || FindAdvice(package) is not { } advice)
             return null;
 
-        advice = PreferAddRedisLocks(advice, package);
-
         // A referenced library or a test host might make the registration.
-        var mightBeRegisteredElsewhere = advice is not null && (project.Libraries.Count > 0 || project.HasTests);
-        return mightBeRegisteredElsewhere ? null : advice;
+        if (project.Libraries.Count > 0 || project.HasTests)
+            return null;
+
+        var hasMisplacedCall = isRequest && HasCallTo(EndpointExtensionsType, "AddLocking");
+        return hasMisplacedCall ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
     }
 
-    // Adjusts the advice for AddRedisLocks, which registers the features of all referenced packages. Returns null if the application already calls
-    // it and references the package. Returns the original advice if the application registers its lock provider in another way, or doesn't
-    // reference the package that defines AddRedisLocks.
-    private string? PreferAddRedisLocks(string originalAdvice, string package)
+    // AddRedisLocks registers the features of all referenced packages. Returns null if the application already calls it and references the package.
+    private string? FindAdvice(string package)
     {
         var hasPackage = project.References(package);
         if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks") || HasCallTo(ServiceCollectionExtensionsType, "AddRedisLocks"))
             return hasPackage ? null : $"add the package {package}";
 
-        var shouldCallAddRedisLocks = project.References("RedisLocking") && !project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking");
-        if (!shouldCallAddRedisLocks)
-            return originalAdvice;
-
-        return hasPackage ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
+        var advice = "call builder.AddRedisLocks()";
+        if (!project.References("RedisLocking"))
+            advice += " from the package RedisLocking";
+        if (project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking"))
+            advice += " before you register another lock provider";
+        return hasPackage ? advice : $"{advice}, and add the package {package}";
     }
 
-    private string? FindEndpointAdvice(AttributeKind attribute)
+    private bool LacksEndpointRegistration(AttributeKind attribute)
     {
         var isRegistered = HasCallTo(EndpointExtensionsType, "AddEndpointLocking")
             || HasCallTo(IdempotencyExtensionsType, "AddIdempotency")
             || (attribute is not AttributeKind.Idempotent && HasCallTo(EndpointExtensionsType, "AddLocking"));
-        if (isRegistered)
-            return null;
-
-        var hasWebHost = project.Names.ContainsAny("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
-        return hasWebHost ? FormatAdvice("AddEndpointLocking", "RedisLocking.AspNetCore") : null;
+        return !isRegistered && project.Names.ContainsAny("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
     }
 
-    private string? FindRequestAdvice()
-    {
-        if (HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking") || !project.Names.ContainsAny("AddMediatR"))
-            return null;
-
-        var advice = FormatAdvice("AddMediatRLocking", "RedisLocking.MediatR");
-        return HasCallTo(EndpointExtensionsType, "AddLocking") ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
-    }
-
-    private string FormatAdvice(string method, string package) =>
-        project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() from the package {package}";
+    private bool LacksRequestRegistration() =>
+        !HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking") && project.Names.ContainsAny("AddMediatR");
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
     private bool HasCallTo(string type, params string[] methods) =>

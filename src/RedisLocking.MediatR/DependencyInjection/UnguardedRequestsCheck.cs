@@ -27,12 +27,15 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
         if (HostBuildHook.HasPendingRegistrations(services) && !guardedServiceTypes.Contains(typeof(IPipelineBehavior<,>)))
             services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).OpenBehaviorMissing();
 
+        var remedy = RecommendedSetUp.IsRegistered(services)
+            ? "If you remove pipeline behaviors, remove only your own, or call AddRedisLocks afterward."
+            : UnenforcedAttributeUsage.SetupRemedy;
         var unguardedAttributes = registrations
             .Select(service => service.ServiceType)
             .Where(serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)
             .Select(handler => handler.GenericTypeArguments[0])
             .Where(request => !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded))
-            .Select(request => UnenforcedAttributeUsage.ForRequest(request));
+            .Select(request => UnenforcedAttributeUsage.ForRequest(request, remedy));
         UnenforcedAttributeUsage.ThrowIfUnenforced(services, unguardedAttributes);
         return Task.CompletedTask;
 

@@ -22,7 +22,7 @@ public sealed class MissingRegistrationTests
     public async Task Locked_endpoint_is_reported_only_without_its_registration(string source, string registration)
     {
         (await Verify.ProgramDiagnosticsAsync(CreateProgram("", source))).ShouldHaveSingleItem()
-            .ShouldEndWith("on an endpoint are not registered; call builder.Services.AddEndpointLocking()");
+            .ShouldContain("on an endpoint are not registered; call builder.AddRedisLocks()");
         await Verify.ProgramDiagnosticsAsync(CreateProgram(registration, RemoveMarkup(source)));
     }
 
@@ -43,7 +43,7 @@ public sealed class MissingRegistrationTests
     public async Task Locked_request_is_reported_only_without_its_registration(string source, string registration)
     {
         (await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR, source))).ShouldHaveSingleItem()
-            .ShouldEndWith("call builder.Services.AddMediatRLocking()");
+            .ShouldEndWith("before you register another lock provider");
         await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR + registration, RemoveMarkup(source)));
     }
 
@@ -57,7 +57,7 @@ public sealed class MissingRegistrationTests
     {
         var messages = await Verify.ProgramDiagnosticsAsync(CreateProgram("", Lambda), RemoveAspNetCorePackage);
 
-        messages.ShouldHaveSingleItem().ShouldEndWith("from the package RedisLocking.AspNetCore");
+        messages.ShouldHaveSingleItem().ShouldEndWith("and add the package RedisLocking.AspNetCore");
 
         static Project RemoveAspNetCorePackage(Project project) => project.WithMetadataReferences(
             project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"));

@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class EndpointTests
 {
-    private const string Remedy = "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddEndpointLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
 
     private const string Locked = """app.MapPost("/", [Locked("a")] () => Work.Run());""";
     private const string Idempotent = """app.MapPost("/", [Idempotent] () => Work.Run());""";
@@ -44,7 +44,7 @@ public sealed class EndpointTests
     [Fact]
     public Task Startup_error_includes_the_missing_AspNetCore_package() =>
         new Application(Pipeline: Locked) { OmittedPackage = "RedisLocking.AspNetCore" }
-            .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
+            .ShouldNotStartAsync($"{Remedy} Also add the package RedisLocking.AspNetCore.");
 
     [Fact]
     public async Task An_application_without_attributes_needs_no_package() =>

@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class MediatRTests
 {
-    private const string Remedy = "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddMediatRLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";
     private const string AddMediatRWithLocks = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>().AddLocking())";
     private const string Locked = """[Locked("order:{Id}")]""";
@@ -28,7 +28,7 @@ public sealed class MediatRTests
     [Fact]
     public Task Startup_error_includes_the_missing_MediatR_package() =>
         (CreateShop(AddMediatR) with { OmittedPackage = "RedisLocking.MediatR" })
-            .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
+            .ShouldNotStartAsync($"{Remedy} Also add the package RedisLocking.MediatR.");
 
     [Fact]
     public Task An_application_that_removes_the_behavior_does_not_start() =>

@@ -66,8 +66,7 @@ internal sealed class UnreadAttributesCheck(
         from entry in GetEndpointMetadata(services)
         where entry.Item is LockedAttribute or IFencedWork
         let name = entry.Item is IFencedWork ? UnenforcedAttributeUsage.Fenced : UnenforcedAttributeUsage.Locked
-        select UnenforcedAttributeUsage.ForEndpoint(
-            name, entry.Endpoint, FormatRemedy(services, UnenforcedAttributeUsage.EndpointRemedy, "RedisLocking.AspNetCore"));
+        select UnenforcedAttributeUsage.ForEndpoint(name, entry.Endpoint, FormatRemedy(services, "RedisLocking.AspNetCore"));
 
     private static IEnumerable<UnenforcedAttributeUsage> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
@@ -76,9 +75,9 @@ internal sealed class UnreadAttributesCheck(
         where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
-        select UnenforcedAttributeUsage.ForRequest(request, FormatRemedy(services, UnenforcedAttributeUsage.RequestRemedy, "RedisLocking.MediatR"));
+        select UnenforcedAttributeUsage.ForRequest(request, FormatRemedy(services, "RedisLocking.MediatR"));
 
     // AddRedisLocks enables each installed adapter, so an application that already calls it needs only the package.
-    private static string FormatRemedy(IServiceProvider services, string registrationAdvice, string package) =>
-        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{registrationAdvice} Both require the package {package}.";
+    private static string FormatRemedy(IServiceProvider services, string package) =>
+        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{UnenforcedAttributeUsage.SetupRemedy} Also add the package {package}.";
 }

@@ -14,17 +14,13 @@ internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Na
     public const string Idempotent = "Idempotent";
     public const string Fenced = "Fenced";
 
-    public const string EndpointRemedy =
-        "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddEndpointLocking().";
+    public const string SetupRemedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
 
-    public const string RequestRemedy =
-        "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddMediatRLocking().";
-
-    public static UnenforcedAttributeUsage ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) => new(
+    public static UnenforcedAttributeUsage ForEndpoint(string name, object? endpoint, string remedy = SetupRemedy) => new(
         AttributePlaces.Endpoints, name,
         $"The endpoint '{endpoint}' has the [{name}] attribute, but the services that enforce it are not registered. {remedy}");
 
-    public static UnenforcedAttributeUsage ForRequest(Type request, string remedy = RequestRemedy) => new(
+    public static UnenforcedAttributeUsage ForRequest(Type request, string remedy = SetupRemedy) => new(
         AttributePlaces.MediatRRequests, GetAttributeName(request),
         $"The request {request.FullName} has the [{GetAttributeName(request)}] attribute, "
         + $"but the locking behavior is not registered in the MediatR pipeline. {remedy}");
