@@ -72,9 +72,25 @@ public static class CronJobServiceCollectionExtensions
         services.AddKeyedSingleton(name.Value, schedule);
         return services.AddSingleton<IHostedService>(provider =>
         {
-            var work = new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>());
+            var work = new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>())
+            {
+                HasUnregisteredDependency = HasUnregisteredDependency(services, provider, typeof(TJob)),
+            };
             return CreateHost(provider, name, schedule, options, work);
         });
+    }
+
+    private static bool HasUnregisteredDependency(IServiceCollection registrations, IServiceProvider services, Type job)
+    {
+        var registration = registrations.LastOrDefault(service => service.ServiceType == job && !service.IsKeyedService);
+        if (registration?.ImplementationType?.GetConstructors() is not [var constructor])
+            return false;
+        if (services.GetService<IServiceProviderIsService>() is not { } container)
+            return false;
+
+        return constructor.GetParameters()
+            .Where(static parameter => !parameter.HasDefaultValue && !parameter.IsDefined(typeof(FromKeyedServicesAttribute), inherit: false))
+            .Any(parameter => !container.IsService(parameter.ParameterType));
     }
 
     private static CronJobHost CreateHost(IServiceProvider services, LockName name, CronSchedule schedule, CronJobOptions options, ScopedJob work)

@@ -39,6 +39,12 @@ internal sealed class LeaderElectedHost(
     private readonly string _serviceName = service.GetType().Name;
     private readonly Backoff _backoff = new();
 
+    protected override Task CheckEarlyAsync()
+    {
+        election.ValidateEarly();
+        return Task.CompletedTask;
+    }
+
     protected override Task CheckAsync()
     {
         election.ValidateAtStartup();

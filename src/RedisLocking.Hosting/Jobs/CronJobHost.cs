@@ -36,6 +36,14 @@ internal sealed class CronJobHost(
     private DateTimeOffset _lastLoggedOccurrence;
     private CronAttempt? _attempt;
 
+    protected override Task CheckEarlyAsync()
+    {
+        distributedJob.ValidateEarly();
+
+        // A valid job isn't created yet, because its dependencies might need a migration that a hosted service runs.
+        return job.Work.HasUnregisteredDependency ? job.Work.CheckAsync() : Task.CompletedTask;
+    }
+
     protected override async Task CheckAsync()
     {
         distributedJob.ValidateAtStartup();

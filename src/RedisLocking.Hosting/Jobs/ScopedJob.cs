@@ -5,6 +5,9 @@ namespace RedisLocking.Jobs;
 /// <summary>Creates the application's job in a new scope for each use.</summary>
 internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider, ICronJob> create)
 {
+    /// <summary>Gets a value indicating whether the job's constructor is known to need a service that isn't registered.</summary>
+    public bool HasUnregisteredDependency { get; init; }
+
     /// <summary>Creates the job without running it, so that an unregistered dependency causes a failure at startup instead of at the first run.</summary>
     /// <returns>The exception from the application's own code, if any. That code might need a migration or a server that isn't available yet.</returns>
     public async Task<Exception?> CheckAsync()

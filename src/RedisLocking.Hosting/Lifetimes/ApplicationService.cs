@@ -9,7 +9,8 @@ namespace RedisLocking.Lifetimes;
 /// <param name="application">The application lifetime, or null if the service runs without a host.</param>
 /// <param name="waitsForStart">Whether to wait for <c>ApplicationStarted</c>.</param>
 /// <param name="time">The clock.</param>
-internal abstract class ApplicationService(IHostApplicationLifetime? application, bool waitsForStart, TimeProvider time) : BackgroundService
+internal abstract class ApplicationService(IHostApplicationLifetime? application, bool waitsForStart, TimeProvider time)
+    : BackgroundService, IHostedLifecycleService
 {
     /// <summary>The time after which a warning is logged, because startup might be waiting for this service or might never complete.</summary>
     private static readonly TimeSpan SlowStartupThreshold = TimeSpan.FromSeconds(30);
@@ -18,6 +19,8 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
     private ITimer? _slowStartupTimer;
 
     protected TimeProvider Time => time;
+
+    public Task StartingAsync(CancellationToken cancellationToken) => CheckEarlyAsync();
 
     public sealed override async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -35,11 +38,20 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public override void Dispose()
     {
         _slowStartupTimer?.Dispose();
         base.Dispose();
     }
+
+    /// <summary>Runs the checks that don't depend on other hosted services, before any of them starts. <c>WebHost</c> skips this step.</summary>
+    protected abstract Task CheckEarlyAsync();
 
     /// <summary>Validates the configuration, and throws if the application must fail to start.</summary>
     protected abstract Task CheckAsync();

@@ -48,4 +48,16 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
     /// provider might block or fail, for example in the application's connection factory, and during build-time document generation.
     /// </summary>
     public void ValidateAtStartup() => ProviderCreation.RunIfReady(services, () => _ = Value, key);
+
+    /// <summary>Performs the same check before any hosted service starts, unless the provider can't be created that early.</summary>
+    public void ValidateEarly()
+    {
+        ProviderCreation.RunIfReady(services, Validate, key);
+
+        void Validate()
+        {
+            if (ProviderCreation.TryCreateEarly(services, key))
+                _ = Value;
+        }
+    }
 }

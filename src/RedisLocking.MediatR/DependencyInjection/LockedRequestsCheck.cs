@@ -1,6 +1,5 @@
 using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.Messages;
@@ -18,11 +17,11 @@ namespace RedisLocking.DependencyInjection;
 /// </summary>
 /// <param name="services">The application's services.</param>
 /// <param name="configuration">The configuration on which <c>AddLocking</c> was called, or null to skip the check of the post-processors.</param>
-internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : IHostedService
+internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : StartupCheck
 {
     private ILogger? Logger => services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category);
 
-    public Task StartAsync(CancellationToken cancellationToken)
+    protected override void Check()
     {
         var container = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
@@ -35,23 +34,20 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             WarnAboutPostProcessors(types, container);
 
         if (errors.Count > 0)
-            return Task.FromException(Combine(errors));
+            throw Combine(errors);
 
         foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
             Logger?.InvalidInnerRequest(wrapper.Name);
-        return Task.CompletedTask;
 
         // If the container can't be queried, assume that every handler is registered.
         bool IsRegistered(Type handler) => container?.IsService(handler) ?? true;
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     private void ValidateSetup(LockedMessage request)
     {
         request.ValidateHttpPlaceholders(services);
 
-        // An invalid Inner is an error with AddRedisLocks, which is the recommended setup. Otherwise, StartAsync logs it.
+        // An invalid Inner is an error with AddRedisLocks, which is the recommended setup. Otherwise, Check logs it.
         if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
         {
             throw new LockedMessageException(

@@ -1,6 +1,5 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Diagnostics;
@@ -13,9 +12,9 @@ namespace RedisLocking.DependencyInjection;
 /// Causes startup to fail if a locked request has neither a locking behavior nor a guard from <see cref="RequestGuards"/>. That happens if its assembly
 /// was loaded late or the application removed the behavior.
 /// </summary>
-internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, IServiceProvider services) : IHostedService
+internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, IServiceProvider services) : StartupCheck
 {
-    public Task StartAsync(CancellationToken cancellationToken)
+    protected override void Check()
     {
         var guardedServiceTypes = registrations
             .Where(service => service.IsImplementedByAny(
@@ -37,10 +36,7 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
             .Where(request => !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded))
             .Select(request => UnenforcedAttributeUsage.ForRequest(request, remedy));
         UnenforcedAttributeUsage.ThrowIfUnenforced(services, unguardedAttributes);
-        return Task.CompletedTask;
 
         bool IsGuarded(Type behavior) => guardedServiceTypes.Contains(behavior) || guardedServiceTypes.Contains(behavior.GetGenericTypeDefinition());
     }
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

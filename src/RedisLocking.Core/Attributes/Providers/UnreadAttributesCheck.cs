@@ -13,7 +13,7 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <param name="beforeStart">The attributes to report before any hosted service starts. The sequence is evaluated at that point.</param>
 /// <param name="afterStart">The attributes to report after the host has started, because endpoints don't exist before then.</param>
 internal sealed class UnreadAttributesCheck(
-    IServiceProvider services, IEnumerable<UnenforcedAttributeUsage> beforeStart, IEnumerable<UnenforcedAttributeUsage> afterStart) : IHostedLifecycleService
+    IServiceProvider services, IEnumerable<UnenforcedAttributeUsage> beforeStart, IEnumerable<UnenforcedAttributeUsage> afterStart) : StartupCheck
 {
     public static void AddForEndpoints(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: FindOnEndpoints(provider)));
@@ -21,27 +21,23 @@ internal sealed class UnreadAttributesCheck(
     public static void AddForRequests(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, beforeStart: FindOnRequests(services, provider), afterStart: []));
 
-    public static void AddForServices(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(
-            provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: LockedServices.Find(services, GetEndpointMetadata(provider))));
-
-    public Task StartingAsync(CancellationToken cancellationToken) => ThrowIfUnenforcedAsync(beforeStart);
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => ThrowIfUnenforcedAsync(afterStart);
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    private Task ThrowIfUnenforcedAsync(IEnumerable<UnenforcedAttributeUsage> attributes)
+    public static void AddForServices(IServiceCollection services) => services.AddSingleton<IHostedService>(provider =>
     {
-        UnenforcedAttributeUsage.ThrowIfUnenforced(services, attributes);
+        // In a web application, a service method might be an endpoint handler, so the check must wait for the endpoints.
+        var attributes = LockedServices.Find(services, GetEndpointMetadata(provider));
+        var hasRouting = services.Any(static service => service.ServiceType.FullName == "Microsoft.AspNetCore.Routing.EndpointDataSource");
+        return hasRouting
+            ? new UnreadAttributesCheck(provider, beforeStart: [], afterStart: attributes)
+            : new UnreadAttributesCheck(provider, beforeStart: attributes, afterStart: []);
+    });
+
+    public override Task StartedAsync(CancellationToken cancellationToken)
+    {
+        UnenforcedAttributeUsage.ThrowIfUnenforced(services, afterStart);
         return Task.CompletedTask;
     }
+
+    protected override void Check() => UnenforcedAttributeUsage.ThrowIfUnenforced(services, beforeStart);
 
     // Uses reflection, because this package doesn't reference ASP.NET Core.
     private static IEnumerable<(object Endpoint, object Item)> GetEndpointMetadata(IServiceProvider services)
