@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Lifetimes;
 
@@ -20,10 +21,14 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     protected TimeProvider Time => time;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => CheckEarlyAsync();
+    public Task StartingAsync(CancellationToken cancellationToken) => BuildTime.IsGeneratingDocument ? Task.CompletedTask : CheckEarlyAsync();
 
     public sealed override async Task StartAsync(CancellationToken cancellationToken)
     {
+        // A build must not run jobs or become the leader, even if it can reach Redis.
+        if (BuildTime.IsGeneratingDocument)
+            return;
+
         await CheckAsync().ConfigureAwait(false);
         if (application is not null && waitsForStart)
         {

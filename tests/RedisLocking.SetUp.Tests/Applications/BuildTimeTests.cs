@@ -17,6 +17,32 @@ public sealed class BuildTimeTests
         (await application.RunAsync()).ShouldStartWith("first: 200");
     }
 
+    [Theory]
+    [InlineData("GetDocument.Insider", 0)]
+    [InlineData("Shop", 2)]
+    public async Task Jobs_and_elections_start_unless_the_build_generates_the_document(string name, int expectedCount)
+    {
+        var application = new Application
+        {
+            Name = name,
+            Directives = "using Microsoft.Extensions.Hosting; using RedisLocking.Jobs;",
+            Services = """.AddCronJob<Worker>("invoices", "0 0 1 1 *").AddLeaderElectedService<Worker>("outbox")""",
+            Pipeline = """
+                var workers = app.Services.GetServices<IHostedService>().OfType<BackgroundService>();
+                app.MapPost("/", () => Console.WriteLine($"started: {workers.Count(worker => worker.ExecuteTask != null)}"));
+                """,
+            Types = """
+                public class Worker : ICronJob, ILeaderElectedService
+                {
+                    public Task RunAsync(JobRun run, CancellationToken ct) => Task.CompletedTask;
+                    public Task ExecuteAsync(ILeadership leadership, CancellationToken ct) => Task.Delay(-1, ct);
+                }
+                """,
+        };
+
+        (await application.RunAsync()).ShouldContain($"started: {expectedCount}");
+    }
+
     [Fact]
     public Task Normal_startup_fails_if_Redis_is_not_configured() =>
         new Application(".AddEndpointLocking()", Endpoints) { Provider = ".AddRedisLocking()" }.ShouldNotStartAsync("RedisLocking has no Redis");
