@@ -53,7 +53,7 @@ public static class RedisLocksHostBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         RedisLocksServiceCollectionExtensions.ValidateConnectionName(connectionName);
-        AttributeGuards.PrepareAdapters();
+        AttributeGuards.PrepareAdapters(builder);
         return builder.ConfigureServices((_, services) => services.AddRedisLocks(connectionName, configure));
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Core.Attributes.Providers;
@@ -26,7 +27,7 @@ internal static class AttributeGuards
     /// Subscribes to the host's build event in advance. An <c>IHostBuilder</c> requires this, because it calls <see cref="AddAdapters"/> only after it has
     /// raised that event.
     /// </summary>
-    public static void PrepareAdapters() => HostBuildHook.Subscribe();
+    public static void PrepareAdapters(IHostBuilder builder) => HostBuildHook.Prepare(builder);
 
     /// <summary>Enables the attributes in each installed adapter, with the defaults of <c>AddRedisLocks</c>.</summary>
     public static void AddAdapters(IServiceCollection services)

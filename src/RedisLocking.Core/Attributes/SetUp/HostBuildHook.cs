@@ -17,7 +17,10 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
 
     private static readonly object StageKey = new();
     private static readonly object RegistrationKey = new();
-    private static readonly Lazy<IDisposable> Subscription = new(static () => DiagnosticListener.AllListeners.Subscribe(new HostBuildHook()));
+    private static readonly object PreparedKey = new();
+    private static readonly Lock SubscriptionLock = new();
+
+    private static IDisposable? _subscription;
 
     private enum Stage
     {
@@ -29,9 +32,13 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
     }
 
     /// <summary>
-    /// Starts to listen for the event. An <see cref="IHostBuilder"/> needs this call, because it raises the event before it registers services.
+    /// Enables deferred registrations for an <see cref="IHostBuilder"/>, which raises the event before it registers services.
     /// </summary>
-    public static void Subscribe() => _ = Subscription.Value;
+    public static void Prepare(IHostBuilder builder)
+    {
+        builder.Properties[PreparedKey] = true;
+        Subscribe();
+    }
 
     /// <summary>
     /// Inserts services before all services that are currently registered. If possible, they're inserted when the host is built, so that they don't
@@ -107,7 +114,10 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         // exposes its services that early, and it can be recognized by its mutable configuration.
         var hasStage = context.Properties.TryGetValue(StageKey, out var stage);
         var isBeforeBuild = !hasStage && context.Configuration is IConfigurationManager;
-        if (!isBeforeBuild && stage is not Stage.Building)
+
+        // The event of an unprepared builder is received only if another host in the process has subscribed, which must not affect the result.
+        var isBuilding = stage is Stage.Building && context.Properties.ContainsKey(PreparedKey);
+        if (!isBeforeBuild && !isBuilding)
             return false;
 
         Subscribe();
@@ -116,6 +126,18 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         var previousRegistrations = context.Properties.TryGetValue(RegistrationKey, out var stored) ? (Action?)stored : null;
         context.Properties[RegistrationKey] = previousRegistrations + registration;
         return true;
+    }
+
+    // The newest subscriber receives the event last. Each WebApplicationFactory subscribes before it runs the application, so renewing the
+    // subscription makes the deferred registrations follow the test's services in every host of the process, and not only in the first one.
+    private static void Subscribe()
+    {
+        lock (SubscriptionLock)
+        {
+            var previous = _subscription;
+            _subscription = DiagnosticListener.AllListeners.Subscribe(new HostBuildHook());
+            previous?.Dispose();
+        }
     }
 
     private static void Complete(HostBuilderContext context)
