@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Pipeline;
@@ -33,6 +34,20 @@ internal static class RequestGuards
         var behaviors = LoadedTypes.GetLockCandidates().SelectMany(RegisteredRequest.GetBehaviorServiceTypes).ToList();
         foreach (var pipeline in PipelineRegistration.All)
             pipeline.AddGuards(services, behaviors);
+    }
+
+    /// <summary>
+    /// Covers generic requests in a test without a host. <c>AttributeGuards</c> calls this method by reflection for <c>AddTestLocking</c>, which
+    /// follows the application's registrations.
+    /// </summary>
+    public static void AddForGenericRequests(IServiceCollection services)
+    {
+        var genericTypes = LoadedTypes.GetLockCandidates().Where(static type => type is { IsGenericTypeDefinition: true, IsAbstract: false });
+        if (!genericTypes.Any(static type => type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR") && type.HasLock()))
+            return;
+
+        foreach (var pipeline in PipelineRegistration.All)
+            pipeline.EnsureOpenBehavior(services);
     }
 
     /// <summary>Replaces the guards of individual request types with open generic behaviors, which acquire the lock if no other behavior does.</summary>

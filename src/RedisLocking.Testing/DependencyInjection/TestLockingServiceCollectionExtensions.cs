@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
+using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Testing;
 
@@ -33,6 +34,7 @@ public static class TestLockingServiceCollectionExtensions
         // Add the services that every provider registers, in case the test registers no other provider. The locks and the response store
         // are replaced below.
         services.AddInMemoryLocking();
+        AttributeGuards.AddForTest(services);
         services.TryAddSingleton(new TestHost());
         services.RemoveAll<ILockProvider>();
         services.RemoveAll<ILockAdministration>();

@@ -43,6 +43,15 @@ internal static class AttributeGuards
         UnreadAttributesCheck.AddForServices(services);
     }
 
+    /// <summary>Enables <c>[Locked]</c> on generic MediatR requests if the services of a test don't belong to a host.</summary>
+    public static void AddForTest(IServiceCollection services)
+    {
+        if (services.Any(static service => service.ServiceType == typeof(IHostEnvironment)))
+            return;
+
+        Type.GetType("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR")?.GetMethod("AddForGenericRequests")?.Invoke(obj: null, [services]);
+    }
+
     private static void GuardEndpoints(IServiceCollection services)
     {
         // Every version of the adapter has ILockLeaseFeature, but older versions don't have EndpointGuards.
