@@ -19,6 +19,7 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var message = HasLock ? FindRunningMessage() : null;
+        message?.IsHandlerPending = false;
         return message?.Lease is null ? next(cancellationToken) : HandleAsync(next, message, cancellationToken);
     }
 

@@ -46,6 +46,9 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
         _onConflict = conflictFactories.LastOrDefault() is { } factory ? factory.CreateResponse : null;
     }
 
+    /// <summary>Gets or sets a value indicating whether a <see cref="LeaseTokenBehavior{TRequest, TResponse}"/> reports that the handler starts.</summary>
+    internal bool ObservesHandler { get; set; }
+
     /// <summary>Acquires the locks, calls the rest of the pipeline, and releases the locks.</summary>
     /// <param name="request">The request.</param>
     /// <param name="next">The rest of the pipeline. Its cancellation token is canceled when the lease is lost.</param>
@@ -64,6 +67,8 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
         if (scope is null && _locks.IsFenced)
             throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest));
 
-        return _locks.CreateRunningMessage(request, scope, cancellationToken).HandleAsync(token => next(token), _onConflict);
+        var message = _locks.CreateRunningMessage(request, scope, cancellationToken);
+        message.IsHandlerPending = ObservesHandler;
+        return message.HandleAsync(token => next(token), _onConflict);
     }
 }

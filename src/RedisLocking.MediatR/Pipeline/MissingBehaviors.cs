@@ -21,14 +21,16 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <summary>Returns the locking behavior that the caller must run, or null if an inner behavior or the application acquires the lock.</summary>
     /// <typeparam name="TBehavior">The service type of the behaviors in the request's pipeline.</typeparam>
     /// <typeparam name="TLocking">The type of the locking behavior for that pipeline.</typeparam>
+    /// <param name="scope">The sender's service provider.</param>
+    /// <param name="onFirstUse">A callback that receives the registered behaviors when the first request of the type is sent.</param>
     /// <exception cref="InvalidOperationException">The pipeline has no locking behavior, and none can be created.</exception>
-    public TLocking? GetOrCreate<TBehavior, TLocking>(IServiceProvider scope)
+    public TLocking? GetOrCreate<TBehavior, TLocking>(IServiceProvider scope, Action<IEnumerable<object>>? onFirstUse = null)
         where TLocking : class, TBehavior
     {
         var behavior = _createdBehaviors.GetOrAdd(
             typeof(TLocking),
-            static (_, state) => state.Self.CreateIfMissing<TBehavior, TLocking>(state.Scope),
-            (Self: this, Scope: scope));
+            static (_, state) => state.Self.CreateIfMissing<TBehavior, TLocking>(state.Scope, state.OnFirstUse),
+            (Self: this, Scope: scope, OnFirstUse: onFirstUse));
         return (TLocking?)behavior;
     }
 
@@ -42,7 +44,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         return registrations.Any(service => service.ImplementationType == guard || service.ImplementationType == typeof(OutermostBehavior<,>));
     }
 
-    private TLocking? CreateIfMissing<TBehavior, TLocking>(IServiceProvider scope)
+    private TLocking? CreateIfMissing<TBehavior, TLocking>(IServiceProvider scope, Action<IEnumerable<object>>? onFirstUse)
         where TLocking : class, TBehavior
     {
         var request = typeof(TLocking).GenericTypeArguments[0];
@@ -51,6 +53,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
 
         // A third-party container can add behaviors or wrap them in decorators, so check both the resolved behaviors and the service collection.
         var behaviors = scope.GetServices<TBehavior>().OfType<object>().ToList();
+        onFirstUse?.Invoke(behaviors);
         var hasLockingBehavior = behaviors.Exists(static behavior => behavior is TLocking)
             || registrations.Any(service => service.ServiceType == behaviorDefinition && service.ImplementationType == lockingDefinition);
         if (hasLockingBehavior || createsMissingBehavior)

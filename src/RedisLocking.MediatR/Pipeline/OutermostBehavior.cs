@@ -31,7 +31,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
-        var lockingBehavior = missingBehaviors.GetOrCreate<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
+        var lockingBehavior = missingBehaviors.GetOrCreate<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope, ObserveHandler);
 
         // Null means that an inner behavior or the application acquires the lock. A fenced request still needs its failure observers.
         if (lockingBehavior is null && !IsFenced)
@@ -81,7 +81,20 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
         behaviors.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
         var pipeline = IsFenced ? AddFailureObservers(behaviors) : behaviors;
         pipeline.Add(new LeaseTokenBehavior<TRequest, TResponse>());
+        ObserveHandler(pipeline);
         return pipeline;
+    }
+
+    /// <summary>Notifies the locking behavior if the lease token behavior follows it in the pipeline.</summary>
+    private static void ObserveHandler(IEnumerable<object> pipeline)
+    {
+        LockingBehavior<TRequest, TResponse>? lockingBehavior = null;
+        foreach (var behavior in pipeline)
+        {
+            lockingBehavior ??= behavior as LockingBehavior<TRequest, TResponse>;
+            if (behavior is LeaseTokenBehavior<TRequest, TResponse>)
+                lockingBehavior?.ObservesHandler = true;
+        }
     }
 
     private static List<IPipelineBehavior<TRequest, TResponse>> AddFailureObservers(List<IPipelineBehavior<TRequest, TResponse>> behaviors)

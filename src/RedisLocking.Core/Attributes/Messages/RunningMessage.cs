@@ -48,6 +48,11 @@ internal sealed class RunningMessage : RunningRequest
     /// <summary>Gets the cancellation token for the handler. It's canceled when the sender's token is canceled or the lease is lost.</summary>
     public CancellationToken HandlerCancellationToken { get; private set; }
 
+    /// <summary>
+    /// Gets or sets a value indicating whether the handler is known not to have started. It's always false in a pipeline that can't observe the handler.
+    /// </summary>
+    public bool IsHandlerPending { get; set; }
+
     private bool IsLost => Lease?.GetLostWithReplacements().IsCancellationRequested is true;
 
     private bool IsCanceledByLoss => IsLost && !_callerToken.IsCancellationRequested;
@@ -213,8 +218,14 @@ internal sealed class RunningMessage : RunningRequest
     private void RecordSuccess()
     {
         _hasSucceeded = true;
-        if (_missingValues is { Count: > 0 })
+        if (_missingValues is not { Count: > 0 })
+            return;
+
+        // If a behavior returned a result instead of calling the handler, as validation does, neither this message nor its wrapper needed the lock.
+        if (!IsHandlerPending)
             _locks.ReportSkippedLocks(_missingValues);
+        else if (Find(request => request is RunningMessage && request != this) is RunningMessage { IsWrapper: true } wrapper)
+            wrapper.IsHandlerPending = true;
     }
 
     private async ValueTask<bool> MoveNextAsync<TItem>(IAsyncEnumerator<TItem> items)
