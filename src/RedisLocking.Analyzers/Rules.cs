@@ -99,6 +99,13 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "Only templates, such as the argument of [Locked], have placeholders. A string that is converted to LockName is used as is.");
 
+    public static readonly DiagnosticDescriptor BehaviorRegistration = Create(
+        "RL0013",
+        "A call conflicts with the registration of the MediatR locking behavior",
+        "{0} {1}",
+        DiagnosticSeverity.Warning,
+        "AddRedisLocks completes the MediatR pipeline when the host is built. Until then, it uses a temporary behavior for each locked request.");
+
     private static DiagnosticDescriptor Create(
         string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{HelpUrl}#{id.ToLowerInvariant()}");

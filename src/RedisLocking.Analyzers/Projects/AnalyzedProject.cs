@@ -44,6 +44,10 @@ internal sealed class AnalyzedProject(Compilation compilation)
     /// <summary>Determines whether this project is a library, and the symbol is accessible to the projects that reference it.</summary>
     public bool Exports(ISymbol symbol) => !IsExecutable && IsVisible(symbol);
 
+    /// <summary>Returns the types of this project and of the referenced libraries that might use RedisLocking.</summary>
+    public IEnumerable<INamedTypeSymbol> GetApplicationTypes() =>
+        Libraries.Select(library => library.Assembly).Prepend(Assembly).SelectMany(assembly => GetTypes(assembly.GlobalNamespace));
+
     // Lists each type under all of its direct and indirect base types.
     private static ILookup<ISymbol, INamedTypeSymbol> GroupTypesByBaseType(IAssemblySymbol assembly)
     {

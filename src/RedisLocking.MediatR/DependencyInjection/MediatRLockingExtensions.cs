@@ -14,9 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// For a locked request, transient behaviors are created twice but run once.
 /// </para>
 /// <para>
-/// <c>AddRedisLocks</c> registers its behavior when the host is built, so you can add other behaviors with <c>TryAdd</c> after that call. To add a
-/// behavior for one specific locked request, use <c>AddBehavior</c> or <c>TryAddEnumerable</c>. In that case, <c>TryAdd</c> works only for a non-generic
-/// behavior class in an already loaded assembly that references RedisLocking.
+/// On a host builder, <c>AddRedisLocks</c> registers its behavior when the host is built, so you can add an open generic behavior with <c>TryAdd</c>
+/// after that call. To add a behavior for one specific locked request, use <c>AddBehavior</c> or <c>TryAddEnumerable</c>.
 /// </para>
 /// </remarks>
 public static class MediatRLockingExtensions
