@@ -104,14 +104,5 @@ public sealed class GeneratedSetupTests
         log.Lines.ShouldBeEmpty();
     }
 
-    private static async Task<List<(string Step, bool IsLocked)>> SendAsync(IHost host, object request)
-    {
-        var trace = host.Services.GetRequiredService<PipelineTrace>();
-        trace.Steps.Clear();
-        await using var scope = host.Services.CreateAsyncScope();
-        var sender = scope.ServiceProvider.GetRequiredService<ISender>();
-        var result = request is ExportRequest stream ? await sender.CreateStream(stream).SingleAsync() : await sender.Send(request);
-        result.ShouldBe("done");
-        return [.. trace.Steps];
-    }
+    private static Task<List<(string Step, bool IsLocked)>> SendAsync(IHost host, object request) => PipelineTrace.SendAsync(host.Services, request);
 }

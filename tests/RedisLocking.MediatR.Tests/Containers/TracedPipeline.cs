@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using MediatR;
 using MediatR.Pipeline;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Containers;
 
@@ -10,6 +11,17 @@ internal sealed class PipelineTrace
     private readonly LockLeaseAccessor _accessor = new();
 
     public List<(string Step, bool IsLocked)> Steps { get; } = [];
+
+    public static async Task<List<(string Step, bool IsLocked)>> SendAsync(IServiceProvider services, object request)
+    {
+        var trace = services.GetRequiredService<PipelineTrace>();
+        trace.Steps.Clear();
+        await using var scope = services.CreateAsyncScope();
+        var sender = scope.ServiceProvider.GetRequiredService<ISender>();
+        var result = request is ExportRequest stream ? await sender.CreateStream(stream).SingleAsync() : await sender.Send(request);
+        result.ShouldBe("done");
+        return [.. trace.Steps];
+    }
 
     public void Record(object step)
     {

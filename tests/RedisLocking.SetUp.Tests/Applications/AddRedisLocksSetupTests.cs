@@ -46,6 +46,10 @@ public sealed class AddRedisLocksSetupTests
     public Task AddRedisLocks_supports_other_connections_and_providers(string setUp) => (Shop with { Builder = setUp + Settings }).ShouldBeLockedAsync();
 
     [Fact]
+    public Task AddRedisLocks_works_on_IServiceCollection() =>
+        (WithRequest with { Builder = $"builder.Services.AddRedisLocks(); {Settings} {Connected}" }).ShouldBeLockedAsync();
+
+    [Fact]
     public Task Startup_fails_if_the_named_connection_string_is_missing() =>
         (Shop with { Builder = $"""builder.AddRedisLocks("locks"); {Connected}""" }).ShouldNotStartAsync("ConnectionStrings:locks is missing");
 

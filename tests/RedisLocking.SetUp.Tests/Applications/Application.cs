@@ -17,6 +17,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>Gets the using directives and assembly attributes.</summary>
     public string Directives { get; init; } = "";
 
+    /// <summary>Gets the source of a referenced class library named <c>Library</c>, if any.</summary>
+    public string? Library { get; init; }
+
     /// <summary>Gets a package that the application doesn't reference.</summary>
     public string? OmittedPackage { get; init; }
 

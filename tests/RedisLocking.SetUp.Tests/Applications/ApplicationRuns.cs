@@ -43,6 +43,7 @@ internal static class ApplicationRuns
         try
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
+            CompileLibrary(application)?.Emit(Path.Combine(folder, "Library.dll")).Success.ShouldBeTrue();
             File.Copy(Path.ChangeExtension(TestAssembly.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
             var paths = GetLibraries(application).Select(library => library.FilePath!);
             foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
@@ -88,9 +89,20 @@ internal static class ApplicationRuns
     private static IEnumerable<PortableExecutableReference> GetLibraries(Application application) =>
         Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.OmittedPackage);
 
+    private static CSharpCompilation? CompileLibrary(Application application)
+    {
+        if (application.Library is not { } source)
+            return null;
+
+        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary);
+        return CSharpCompilation.Create("Library", [CSharpSyntaxTree.ParseText(source)], GetLibraries(application), options);
+    }
+
     private static CSharpCompilation Compile(Application application)
     {
         var compilation = CSharpCompilation.Create(application.Name, [CSharpSyntaxTree.ParseText(application.Source)], GetLibraries(application));
+        if (CompileLibrary(application) is { } library)
+            compilation = compilation.AddReferences(library.ToMetadataReference());
         compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
         return compilation;
     }
