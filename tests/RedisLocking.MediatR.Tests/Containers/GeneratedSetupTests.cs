@@ -82,12 +82,18 @@ public sealed class GeneratedSetupTests
         builder.AddRedisLocks();
         builder.Services.AddTestLocking().AddSingleton<ILoggerFactory>(log);
         if (callsAddLocking)
+        {
+            ContainerSetup.AddHandlers(builder.Services.AddSingleton<PipelineTrace>());
             builder.Services.AddMediatR(configuration => ContainerSetup.DisableScanning(configuration).AddLocking());
+        }
+
         await using var provider = builder.Services.BuildServiceProvider();
 
         await new UnguardedRequestsCheck(builder.Services, provider).StartAsync(CancellationToken.None);
 
         log.Count("Call AddLocking() in AddMediatR").ShouldBe(expectedErrors);
+        if (callsAddLocking)
+            (await PipelineTrace.SendAsync(provider, new GenericRequest<int>(1))).ShouldBe([("TracedHandler", true)]);
     }
 
     [Fact]

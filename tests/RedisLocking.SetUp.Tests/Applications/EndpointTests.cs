@@ -37,6 +37,12 @@ public sealed class EndpointTests
     public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) =>
         new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(".AddInMemoryLocking()")]
+    public Task AddRedisLocks_before_another_provider_protects_an_endpoint(string services) =>
+        new Application(services, Locked) { Builder = "builder.AddRedisLocks();" }.ShouldBeLockedAsync();
+
     [Fact]
     public Task Startup_fails_for_an_idempotent_endpoint_if_only_AddLocking_is_called() =>
         new Application(".AddLocking()", $"app.UseLocking(); {Idempotent}").ShouldNotStartAsync(Remedy);

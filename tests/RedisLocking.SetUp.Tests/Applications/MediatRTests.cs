@@ -26,6 +26,64 @@ public sealed class MediatRTests
     public Task Every_registration_of_the_locking_behavior_locks_the_request(string services) => CreateShop(services).ShouldBeLockedAsync();
 
     [Fact]
+    public Task AddRedisLocks_before_another_provider_locks_the_request() =>
+        (CreateShop(AddMediatR) with { Builder = "builder.AddRedisLocks();" }).ShouldBeLockedAsync();
+
+    [Fact]
+    public async Task Placeholder_from_the_HTTP_request_requires_AddRedisLocks()
+    {
+        var shop = CreateShop(AddMediatRWithLocks, """[Locked("order:{cookie:order}")]""");
+
+        await shop.ShouldNotStartAsync("add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
+        await (shop with { Builder = """builder.AddRedisLocks(); Work.Http.DefaultRequestHeaders.Add("Cookie", "order=1");""" }).ShouldBeLockedAsync();
+    }
+
+    [Fact]
+    public async Task Handler_in_another_container_is_reported_until_that_container_locks_the_request()
+    {
+        const string Declaration = "[assembly: ReadsLockAttributes(AttributePlaces.MediatRRequests)]";
+        const string Behavior = """
+            public class Locking(IMessageLocks locks) : IPipelineBehavior<Pay, Unit>
+            {
+                public Task<Unit> Handle(Pay request, RequestHandlerDelegate<Unit> next, CancellationToken ct) => locks.RunAsync(request, t => next(t), ct);
+            }
+            """;
+
+        var log = await CreateModularShop("").RunAsync();
+        log.ShouldContain(Declaration);
+        log.ShouldEndWith("runs: 2");
+
+        var shop = CreateModularShop(".AddSingleton<IPipelineBehavior<Pay, Unit>>(new Locking(host.GetRequiredService<IMessageLocks>()))");
+        await (shop with { Directives = shop.Directives + Declaration, Types = shop.Types + Behavior }).ShouldBeLockedAsync();
+
+        static Application CreateModularShop(string behavior) =>
+            CreateShop($".AddSingleton(host => new ServiceCollection(){behavior}{AddMediatR}.BuildServiceProvider().GetRequiredService<ISender>())") with
+            {
+                Builder = "builder.AddRedisLocks();",
+            };
+    }
+
+    [Fact]
+    public async Task Locked_notification_fails_the_startup_until_its_handler_sends_a_locked_request()
+    {
+        const string Notification = """
+            public record Paid : INotification;
+            public class Forwarder(ISender sender) : INotificationHandler<Paid>
+            {
+                public Task Handle(Paid paid, CancellationToken ct) => sender.Send(new Pay(1), ct);
+            }
+            """;
+        var shop = CreateShop(AddMediatR) with
+        {
+            Builder = "builder.AddRedisLocks();",
+            Pipeline = """app.MapPost("/", (IPublisher publisher) => publisher.Publish(new Paid()));""",
+        };
+
+        await (shop with { Types = $"""{shop.Types} [Locked("a")] {Notification}""" }).ShouldNotStartAsync("send a locked request from its handlers");
+        await (shop with { Types = shop.Types + Notification }).ShouldBeLockedAsync();
+    }
+
+    [Fact]
     public Task Startup_error_includes_the_missing_MediatR_package() =>
         (CreateShop(AddMediatR) with { OmittedPackage = "RedisLocking.MediatR" })
             .ShouldNotStartAsync($"{Remedy} Also add the package RedisLocking.MediatR.");
