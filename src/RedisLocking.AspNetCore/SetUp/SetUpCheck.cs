@@ -60,6 +60,7 @@ internal sealed class SetUpCheck(
         InteractivePages.Check(services, guarded);
         ReportUnprotectedHandlers(mapped, withAttributes);
         services.GetService<ValueCheck>()?.Run(guarded);
+        services.GetService<LockedServiceMethods>()?.ThrowIfUnenforced(services, mapped.Concat(withAttributes));
     }
 
     // Validates the mapped endpoints. If locking middleware is in use, it also watches the data sources for endpoints that are added later.

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RedisLocking.Jobs;
@@ -33,6 +34,20 @@ public sealed class StartupOrderTests
         (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain(error);
 
         _worker.HasStarted.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Attribute_on_a_service_fails_the_startup_before_the_port_opens()
+    {
+        const string UnboundAddress = "http://127.0.0.1:0";
+        var builder = WebApplication.CreateSlimBuilder(["--Logging:LogLevel:Default=None"]);
+        builder.Services.AddRedisLocks().AddTestLocking().AddSingleton<LockedService>();
+        await using var app = builder.Build();
+        app.Urls.Add(UnboundAddress);
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => app.StartAsync())).Message.ShouldContain("has no effect on a service");
+
+        app.Urls.ShouldBe([UnboundAddress]);
     }
 
     [Fact]
