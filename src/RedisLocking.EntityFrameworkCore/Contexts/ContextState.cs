@@ -36,11 +36,10 @@ internal sealed class ContextState
     private OuterTransaction? _outer;
     private TransactionWatch? _watch;
     private TrackingHistory? _history;
-    private PendingSave? _pendingSave;
     private bool _hasUnobservedCommands;
 
-    // True if a save has completed while a running request was borrowing one of the deferred leases. See AfterSaveAsync.
-    private bool _wasSavedWhileLent;
+    // The leases whose release is deferred until the context's next save.
+    private DeferredLeaseSet? _saveLeases;
 
     private ContextState(DbContext context)
     {
@@ -204,17 +203,11 @@ internal sealed class ContextState
         }
     }
 
-    /// <summary>
-    /// Releases the leases whose release was deferred for unsaved changes, or passes them to the transaction that now contains those changes.
-    /// </summary>
-    /// <remarks>
-    /// If a running request has borrowed one of these leases, the decision is postponed until it completes, because it might leave new changes.
-    /// </remarks>
+    /// <summary>Reports a successful save to the fence, and to the leases whose release was deferred for it.</summary>
     public Task AfterSaveAsync()
     {
         Fence?.OnSaved();
-        _wasSavedWhileLent = _pendingSave is { DeferredLeases.IsLent: true };
-        return _wasSavedWhileLent ? Task.CompletedTask : ReleaseSavedLeasesAsync();
+        return _saveLeases is { HasEnded: false } leases ? leases.OnSavedAsync(FindTransactionLeases()) : Task.CompletedTask;
     }
 
     /// <summary>Ties the locks of a request that starts inside the open transaction to that transaction.</summary>
@@ -246,9 +239,9 @@ internal sealed class ContextState
     public void Reset()
     {
         _ = _outer?.DeferredLeases.ReleaseAsync();
-        _ = _pendingSave?.DeferredLeases.ReleaseAsync();
+        _ = _saveLeases?.ReleaseAsync();
         _outer = null;
-        _pendingSave = null;
+        _saveLeases = null;
         _hasUnobservedCommands = false;
         lock (_requests)
             _requests.Clear();
@@ -268,25 +261,8 @@ internal sealed class ContextState
         }
     }
 
-    /// <summary>Releases the leases that were waiting for a save, or passes them to the open transaction or <c>TransactionScope</c>.</summary>
-    private Task ReleaseSavedLeasesAsync()
-    {
-        var pendingSave = Interlocked.Exchange(ref _pendingSave, null);
-        if (pendingSave is null)
-            return Task.CompletedTask;
-
-        var (saveLeases, scope) = pendingSave;
-        var transactionLeases = _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
-        if (transactionLeases is not null)
-        {
-            // The save isn't committed yet, so its leases pass to the transaction instead of being released.
-            transactionLeases.Successor = saveLeases.Successor ?? transactionLeases.Successor;
-            saveLeases.Successor = transactionLeases;
-            scope.Track(transactionLeases);
-        }
-
-        return saveLeases.ReleaseAsync();
-    }
+    /// <summary>Returns the deferred leases of the open transaction or <c>TransactionScope</c>, or null if there is neither.</summary>
+    private DeferredLeaseSet? FindTransactionLeases() => _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
 
     // This method runs on the request's thread, while a task that outlives the request might still be using the context.
     private void OnRequestCompleting(RunningRequest request)
@@ -320,33 +296,13 @@ internal sealed class ContextState
         scope?.OnRequestCompleted(request);
 
         var transactionLeases = openTransaction?.Owner?.DeferredLeases;
-        var wasSavedWhileLent = Interlocked.Exchange(ref _wasSavedWhileLent, false);
         if (transactionLeases is not null)
             request.DeferReleaseTo(transactionLeases);
 
         // Don't wait for a save if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
         if (hasUnsaved && request.Failure is null)
-            DeferReleaseUntilSave(request, scope!, transactionLeases);
-        else if (wasSavedWhileLent)
-            _ = ReleaseSavedLeasesAsync();
+            _saveLeases = DeferredLeaseSet.OnRequestLeftChanges(request, _saveLeases, transactionLeases);
+        else if (_saveLeases is { HasEnded: false } saveLeases)
+            _ = saveLeases.OnRequestLeftNoChangesAsync(FindTransactionLeases());
     }
-
-    private void DeferReleaseUntilSave(RunningRequest request, ScopeContexts scope, DeferredLeaseSet? transactionLeases)
-    {
-        if (_pendingSave?.DeferredLeases is not { HasEnded: false } saveLeases)
-        {
-            saveLeases = scope.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
-            _pendingSave = new PendingSave(saveLeases, scope);
-        }
-
-        // If a transaction is open, the lease is deferred to it first. When the transaction ends, the lease moves to its successor, the pending save.
-        transactionLeases ??= scope.DeferredLeases;
-        if (transactionLeases is not null)
-            transactionLeases.Successor = saveLeases;
-        else
-            request.DeferReleaseTo(saveLeases);
-    }
-
-    /// <summary>Represents the leases whose release is deferred until the context's next save, and the scope that tracks them.</summary>
-    private sealed record PendingSave(DeferredLeaseSet DeferredLeases, ScopeContexts Scope);
 }

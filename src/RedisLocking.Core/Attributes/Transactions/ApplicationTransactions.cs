@@ -83,17 +83,6 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         return Task.WhenAll(waitingForSave.Select(leases => leases.ReleaseAsync()));
     }
 
-    /// <summary>
-    /// Creates a collection for leases whose release is deferred until <c>SaveChanges</c>. They're released after <paramref name="limit"/> at the latest,
-    /// because a scope can last for hours without saving.
-    /// </summary>
-    public DeferredLeaseSet DeferUntilSave(TimeSpan limit)
-    {
-        var leases = DeferredLeaseSet.CreateForSave(time, limit);
-        Track(leases);
-        return leases;
-    }
-
     protected static object? FindService(IServiceProvider? scope, Type type)
     {
         try

@@ -9,41 +9,16 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// wouldn't see those writes. A later request for the same lock borrows the lease instead of acquiring the lock again.
 /// </summary>
 /// <remarks>This class is thread-safe, because the requests in an application-managed transaction can run concurrently.</remarks>
-internal sealed class DeferredLeaseSet
+internal sealed partial class DeferredLeaseSet
 {
     private readonly Lock _gate = new();
     private readonly List<DeferredLease> _entries = [];
-    private volatile bool _hasEnded;
-    private ITimer? _releaseTimer;
-
-    /// <summary>Gets a value indicating whether <see cref="ReleaseAsync"/> has been called. The collection then accepts no more leases.</summary>
-    public bool HasEnded => _hasEnded;
-
-    /// <summary>Gets a value indicating whether the leases are waiting for a save (<c>SaveChanges</c>) rather than for a transaction.</summary>
-    public bool IsForSave => _releaseTimer is not null;
-
-    /// <summary>Gets a value indicating whether a request is using one of the leases.</summary>
-    public bool IsLent => HasEntry(static entry => !entry.IsFree);
 
     /// <summary>Gets a value indicating whether the collection has a lease that no request is using.</summary>
     public bool HasFreeLease => HasEntry(static entry => entry.IsFree);
 
-    /// <summary>
-    /// Gets or sets the collection that inherits the leases when <see cref="ReleaseAsync"/> is called, unless that collection was already released. It's
-    /// needed because a lease can be required first by a transaction and then by a save, or in the opposite order.
-    /// </summary>
-    public DeferredLeaseSet? Successor { get; set; }
-
-    /// <summary>Creates a collection for leases that wait for a save. It releases them automatically when <paramref name="limit"/> elapses.</summary>
-    public static DeferredLeaseSet CreateForSave(TimeProvider time, TimeSpan limit)
-    {
-        var leases = new DeferredLeaseSet();
-
-        // The timer must not capture the async flow of the request that creates it.
-        using (ExecutionContext.SuppressFlow())
-            leases._releaseTimer = time.CreateTimer(static state => _ = ((DeferredLeaseSet)state!).ReleaseAsync(), leases, limit, Timeout.InfiniteTimeSpan);
-        return leases;
-    }
+    /// <summary>Gets a value indicating whether a request is using one of the leases.</summary>
+    private bool IsLent => HasEntry(static entry => !entry.IsFree);
 
     /// <summary>
     /// Takes ownership of the locks that a request has acquired. Returns a borrowed lease, which the request must release instead of the original lease.
@@ -67,7 +42,7 @@ internal sealed class DeferredLeaseSet
     {
         lock (_gate)
         {
-            if (_hasEnded)
+            if (HasEnded)
                 return lease;
 
             var entry = new DeferredLease(lease, LockAccess.From(policy));
@@ -110,27 +85,6 @@ internal sealed class DeferredLeaseSet
         }
     }
 
-    /// <summary>
-    /// Releases the leases, or passes them to the <see cref="Successor"/>. Call this after the transaction completes. A borrowed lease is released when it's
-    /// returned.
-    /// </summary>
-    public Task ReleaseAsync()
-    {
-        DeferredLease[] entries;
-        lock (_gate)
-        {
-            entries = [.. _entries];
-            _hasEnded = true;
-            _entries.Clear();
-        }
-
-        _releaseTimer?.Dispose();
-        var isInherited = Successor?.TryInherit(entries) is true;
-        if (isInherited)
-            return Task.CompletedTask;
-        return Task.WhenAll(entries.Select(static entry => entry.RemoveUserAsync().AsTask()));
-    }
-
     private static bool CanLend(DeferredLease entry, LockAccess requested)
     {
         var hasMinHold = entry.Access.MinHold > TimeSpan.Zero || requested.MinHold > TimeSpan.Zero;
@@ -149,9 +103,9 @@ internal sealed class DeferredLeaseSet
     {
         lock (_gate)
         {
-            if (!_hasEnded)
+            if (!HasEnded)
                 _entries.AddRange(leases);
-            return !_hasEnded;
+            return !HasEnded;
         }
     }
 

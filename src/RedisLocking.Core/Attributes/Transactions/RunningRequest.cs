@@ -139,25 +139,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Registers a callback that runs after the handler completes and before its lock is released.</summary>
     public void OnCompleting(Action action) => ImmutableInterlocked.Update(ref _completionCallbacks, static (actions, added) => actions.Add(added), action);
 
-    /// <summary>
-    /// Defers the release of the lease by assigning it to the specified collection. If the lease is needed by both a transaction and a pending
-    /// <c>SaveChanges</c> call, the transaction's collection receives it first, and transfers it to the other collection when the transaction completes.
-    /// </summary>
-    public void DeferReleaseTo(DeferredLeaseSet deferredLeases)
-    {
-        var recipient = deferredLeases;
-        var successor = _deferredTo;
-        if (_deferredTo is { HasEnded: false, IsForSave: false } transactionLeases)
-        {
-            recipient = transactionLeases;
-            successor = deferredLeases;
-        }
-
-        var isSavePending = successor is { HasEnded: false, IsForSave: true };
-        if (isSavePending && successor != recipient)
-            recipient.Successor = successor;
-        _deferredTo = recipient;
-    }
+    /// <summary>Reports that a transaction or a pending <c>SaveChanges</c> call needs the lease after the request completes.</summary>
+    public void DeferReleaseTo(DeferredLeaseSet deferredLeases) => _deferredTo = DeferredLeaseSet.OnLeaseNeeded(_deferredTo, deferredLeases);
 
     /// <summary>
     /// Logs a warning that the lock is released while a transaction is still open. The warning doesn't apply to a fenced request, because the next holder
