@@ -16,11 +16,10 @@ internal sealed partial class ContextFence
             held.IsNeededAfterRequest = true;
             _transaction?.InnerLocks.Enqueue(held);
 
-            // Warn if the transaction's snapshot predates the lock, because reads can then miss the previous holder's commit. A lease that is reused
-            // from a previous request is skipped, because it might have been acquired before the snapshot was created.
+            // A lease that is reused from a previous request might have been acquired before the snapshot was created.
             var isNewLease = held.Request == request;
-            if (isNewLease && _transaction is { HasSnapshot: true })
-                Warnings.OnSnapshotBeforeLock(held);
+            if (isNewLease)
+                _checker.SnapshotWarning.Check(_transaction, [held], LockEnlistment.Added);
         }
     }
 
@@ -80,9 +79,7 @@ internal sealed partial class ContextFence
     /// </summary>
     public void BeforeGuardInJoinedTransaction()
     {
-        var unrecorded = HeldLock.FromCurrentFlow().Find(held => !held.WasRecorded);
-        var transaction = GetCurrentTransaction();
-        if (unrecorded is not null && transaction is not null && _checker.Rows.CreatesSnapshotBeforeLocking(transaction))
-            Warnings.OnSnapshotBeforeLock(unrecorded);
+        var unrecorded = HeldLock.FromCurrentFlow().Where(held => !held.WasRecorded);
+        _checker.SnapshotWarning.Check(GetCurrentTransaction(), unrecorded, LockEnlistment.TokenRecorded);
     }
 }

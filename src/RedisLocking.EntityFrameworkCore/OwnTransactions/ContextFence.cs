@@ -265,14 +265,7 @@ internal sealed partial class ContextFence(
     /// <summary>Makes the commit depend on the locks, and logs a warning if the transaction has created its snapshot before one of them.</summary>
     private void DependOn(GuardedTransaction transaction, List<HeldLock> locks)
     {
-        if (transaction.HasSnapshot)
-        {
-            // Ignore the lock of a completed request. It's only still held for its unsaved changes, and can be older than the snapshot.
-            var newLock = locks.Find(held => !held.Request.HasEnded && !transaction.Locks.Contains(held));
-            if (newLock is not null)
-                Warnings.OnSnapshotBeforeLock(newLock);
-        }
-
+        _checker.SnapshotWarning.Check(transaction, locks.Where(held => !transaction.Locks.Contains(held)), LockEnlistment.Added);
         transaction.DependOn(locks);
     }
 

@@ -38,6 +38,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
 
     public FenceWarnings Warnings => warnings;
 
+    public SnapshotWarning SnapshotWarning => field ??= new SnapshotWarning(this);
+
     public TimeSpan? IdleLimit => idleLimit;
 
     /// <summary>

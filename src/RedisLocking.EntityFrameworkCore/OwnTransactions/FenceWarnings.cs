@@ -31,7 +31,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     // The snapshot of the first read under each read lock.
     private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
 
-    private string ContextName => context.GetType().Name;
+    public string ContextName => context.GetType().Name;
 
     /// <summary>Logs how to fix a failed statement on the fence table, if the error has a known remedy.</summary>
     public static void OnStatementFailed(HeldLock? held, DbException failure)
@@ -81,14 +81,6 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
         unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
         if (anyContextRecordsTokenOnAcquire)
             RunningRequest.Find(HasAcquiredLockWithoutScope)?.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
-    }
-
-    /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>
-    public void OnSnapshotBeforeLock(HeldLock held)
-    {
-        // A completed request reads nothing more, so it needs no warning. Its lock is only still held for its unsaved changes.
-        if (!held.Request.HasEnded)
-            held.Request.WarnOnce(FencingLog.SnapshotBeforeLock, ContextName);
     }
 
     public void OnUnguardedSql() => RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, ContextName);

@@ -132,8 +132,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         {
             held.HasUnprotectedRead |= readWithoutToken.Contains(held);
             held.RecordedIn = check.Transaction;
-            if (check.Transaction is { } transaction && Rows.CreatesSnapshotBeforeLocking(transaction))
-                checker.Warnings.OnSnapshotBeforeLock(held);
+            checker.SnapshotWarning.Check(check.Transaction, [held], LockEnlistment.TokenRecorded);
 
             Rows.GetLeaseState(held).IsRecorded = true;
             var state = check.Transaction is null ? RowState.Recorded : RowState.Updated;
