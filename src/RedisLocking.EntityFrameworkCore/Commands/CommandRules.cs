@@ -12,7 +12,7 @@ namespace RedisLocking.EntityFrameworkCore.Commands;
 internal static class CommandRules
 {
     /// <summary>
-    /// Returns the steps for a command. The automatic fence skips the database of a <c>[Fenced]</c> handler, whose guard has already checked the tokens.
+    /// Returns the steps for a command. The automatic fence skips the database of a <c>[Fenced]</c> handler, because all tokens are recorded before it runs.
     /// </summary>
     public static FenceSteps Decide(CommandFacts command)
     {

@@ -190,17 +190,22 @@ internal sealed class ContextState
         if (_connection.CurrentTransaction is not null)
             RegisterUse();
 
-        fence.OpenTracker.ExpectsOpenByEF = true;
-        await _connection.OpenAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await fence.RecordBeforeHandlerAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            fence.OpenTracker.ExpectsOpenByEF = false;
-            await _connection.CloseAsync().ConfigureAwait(false);
-        }
+        await WithOpenConnectionAsync(() => fence.RecordBeforeHandlerAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Applies the automatic fence to the locks around a <c>[Fenced]</c> handler that joins an application-managed transaction.</summary>
+    /// <remarks>The guard covers only the handler's own lease, and the automatic fence skips the handler's commands.</remarks>
+    public Task FenceEnclosingLocksAsync(CancellationToken cancellationToken)
+    {
+        if (Fence is not { } fence || FencedHandlers.FindInOtherContext(Context) is not null)
+            return Task.CompletedTask;
+
+        var guarded = RunningRequest.Innermost is { IsFenced: true } request ? HeldLock.From(request) : [];
+        List<HeldLock> enclosing = [.. HeldLock.FromCurrentFlow().Except(guarded)];
+        if (enclosing.Count == 0)
+            return Task.CompletedTask;
+
+        return WithOpenConnectionAsync(() => fence.BeforeJoinedHandlerAsync(enclosing, IsExposed, cancellationToken), cancellationToken);
     }
 
     /// <summary>Reports a successful save to the fence, and to the leases whose release was deferred for it.</summary>
@@ -246,6 +251,22 @@ internal sealed class ContextState
         lock (_requests)
             _requests.Clear();
         Fence?.Reset();
+    }
+
+    private async Task WithOpenConnectionAsync(Func<Task> action, CancellationToken cancellationToken)
+    {
+        var openTracker = Fence!.OpenTracker;
+        openTracker.ExpectsOpenByEF = true;
+        await _connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await action().ConfigureAwait(false);
+        }
+        finally
+        {
+            openTracker.ExpectsOpenByEF = false;
+            await _connection.CloseAsync().ConfigureAwait(false);
+        }
     }
 
     private void SubscribeToCurrentRequests()

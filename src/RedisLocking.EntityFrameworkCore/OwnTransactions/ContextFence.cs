@@ -128,6 +128,22 @@ internal sealed partial class ContextFence(
         OnConnectionExposed(HeldLock.FromCurrentFlow());
     }
 
+    /// <summary>
+    /// Records the tokens of the enclosing locks before a <c>[Fenced]</c> handler runs in the current transaction. If the commit might bypass EF Core, their
+    /// rows are also locked. The connection must be open.
+    /// </summary>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
+    public Task BeforeJoinedHandlerAsync(List<HeldLock> locks, bool isExposed, CancellationToken cancellationToken)
+    {
+        if (GetCurrentTransaction() is not { } transaction)
+            return Task.CompletedTask;
+
+        DependOn(transaction, locks);
+        var isCheckedAtCommit = GetTransactionKind(transaction, isExposed) == TransactionKind.OfContext;
+        var check = isCheckedAtCommit ? RowCheck.Record(transaction, SqlEffect.Write) : RowCheck.Lock(transaction, SqlEffect.Write);
+        return _checker.EnsureRowStateAsync(locks.Where(held => !transaction.HasLockedRow(held)), check, cancellationToken);
+    }
+
     /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c>, with which it might have released the row locks.</param>
     /// <param name="cancellationToken">The cancellation token of the commit.</param>

@@ -54,7 +54,12 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.Writes.OnHandlerStarting(isLibraryManagedTransaction: ownedTransaction is not null);
         if (IsVerifiedBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
-        if (ownedTransaction is not null || outer is null)
+        if (!IsJoined)
+            return;
+
+        // This precedes the savepoint, because the enclosing requests still rely on their tokens if the handler is rolled back.
+        await ContextState.GetOrCreate(Context).FenceEnclosingLocksAsync(cancellationToken).ConfigureAwait(false);
+        if (outer is null)
             return;
 
         // Save pending changes first. Otherwise, the fencing token check (GuardAsync) would save them after the savepoint, where a failure of the handler

@@ -1,3 +1,4 @@
+using System.Transactions;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Testing;
 using RedisLocking.TestSupport;
@@ -24,6 +25,9 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
     /// <remarks>This is derived from <see cref="HeldLease"/>, so read it inside the handler, even if the test uses it after the request.</remarks>
     protected FakeLease NewerLease => new(HeldLease.Name, HeldLease.FencingToken.Value + 1);
 
+    protected static TransactionScope NewTransactionScope() => new(
+        TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
+
     /// <summary>Builds the application, and sets <see cref="ShopTest.Scope"/> to a new request scope.</summary>
     protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null)
     {
@@ -49,6 +53,24 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
     {
         await using var lease = await (locks ?? Scope.GetRequiredService<ILockProvider>()).Mutex($"product:{Id}").TryAcquireAsync();
         return lease is not null;
+    }
+
+    /// <summary>Waits until a session waits for a row lock in this test's PostgreSQL or MySQL database.</summary>
+    protected Task WaitForBlockedSessionAsync() =>
+        Eventually.BecomesTrueAsync(() => SeparateAsyncFlow.RunAsync(IsAnySessionBlockedAsync), "a session waits for a row lock");
+
+    private async Task<bool> IsAnySessionBlockedAsync()
+    {
+        // InnoDB refreshes its list of transactions only if the list hasn't been read for 100 ms.
+        const string MySqlQuery =
+            """
+            DO SLEEP(0.15);
+            SELECT 1 FROM information_schema.innodb_trx JOIN information_schema.processlist ON id = trx_mysql_thread_id
+            WHERE db = DATABASE() AND trx_state = 'LOCK WAIT'
+            """;
+        const string PostgreSqlQuery = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
+        await using var observer = Database.NewShop();
+        return await TestDatabase.ExecuteScalarAsync(observer, Database.IsMySql ? MySqlQuery : PostgreSqlQuery) is not null;
     }
 
     [Locked("product:{Id}")]

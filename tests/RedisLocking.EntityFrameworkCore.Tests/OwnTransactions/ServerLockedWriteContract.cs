@@ -103,9 +103,6 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         await StockShouldBeAsync(99);
     }
 
-    private static TransactionScope NewTransactionScope() => new(
-        TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
-
     protected async Task RecordTokenElsewhereAsync(ILockLease lease)
     {
         await using var db = Database.NewShop();

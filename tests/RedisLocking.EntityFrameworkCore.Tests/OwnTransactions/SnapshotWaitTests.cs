@@ -45,7 +45,7 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
             await HeldLease.DisposeAsync();
 
             nextHolder = SeparateAsyncFlow.RunAsync(() => ReadAsNextHolderAsync(level, beginsBeforeLock, isFenced));
-            await Eventually.BecomesTrueAsync(() => SeparateAsyncFlow.RunAsync(IsAnySessionBlockedAsync), "the next holder waits for the fence row");
+            await WaitForBlockedSessionAsync();
             scope.Complete();
         });
 
@@ -71,12 +71,5 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
 
         await db.Database.CommitTransactionAsync();
         return seesCommit;
-    }
-
-    private async Task<bool> IsAnySessionBlockedAsync()
-    {
-        const string Query = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')";
-        await using var observer = Database.NewShop();
-        return await TestDatabase.ExecuteScalarAsync(observer, Query) is true;
     }
 }
