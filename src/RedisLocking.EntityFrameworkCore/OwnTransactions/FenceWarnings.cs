@@ -77,11 +77,13 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     /// <remarks>Either the fence has seen such a read, or <c>RecordTokenOnAcquire</c> couldn't protect the reads that the fence doesn't see.</remarks>
     public void OnWriteChecked(IEnumerable<HeldLock> locks)
     {
-        var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
-        unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
+        if (locks.FirstOrDefault(held => held.HasUnprotectedRead) is { } unprotected)
+            OnUnprotectedWrite(unprotected);
         if (anyContextRecordsTokenOnAcquire)
             RunningRequest.Find(HasAcquiredLockWithoutScope)?.WarnOnce(FencingLog.TokenNotRecordedOnAcquire, ContextName);
     }
+
+    public void OnUnprotectedWrite(HeldLock held) => held.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
 
     public void OnUnguardedSql() => RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, ContextName);
 

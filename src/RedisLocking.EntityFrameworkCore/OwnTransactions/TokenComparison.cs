@@ -67,11 +67,18 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
                 var isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
                 if (isSuperseded)
                     OnNewerToken(held);
+
+                // If the other transaction is rolled back, this write remains without its token, and a previous holder can overwrite it.
+                if (check.Effect.Writes() && IsRecordedInOtherOpenTransaction(held))
+                    checker.Warnings.OnUnprotectedWrite(held);
             }
         }
 
         return [.. locks.Except(writtenByOther)];
     }
+
+    private bool IsRecordedInOtherOpenTransaction(HeldLock held) =>
+        held.RecordedIn is { IsOpen: true } recordedIn && check.Transaction?.IsSameAs(recordedIn) is not true;
 
     /// <summary>
     /// Verifies that each previously recorded token is still in its row, and locks or updates the rows if <paramref name="state"/>
