@@ -88,6 +88,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     private async Task DisposeAsync()
     {
+        Guarded.UpdateGate.Open();
         try
         {
             await local.DisposeAsync().ConfigureAwait(false);

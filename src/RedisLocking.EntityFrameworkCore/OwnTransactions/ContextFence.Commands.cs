@@ -86,7 +86,10 @@ internal sealed partial class ContextFence
         if (steps.HasFlag(FenceSteps.DependOnLocks))
             transaction = _hiddenTransaction?.Guarded ?? _transaction;
         if (transaction is not null)
+        {
             DependOn(transaction, locks);
+            await transaction.WaitForRowUpdatesAsync(cancellationToken).ConfigureAwait(false);
+        }
 
         WarnBeforeCommand(steps, locks, transaction);
         transaction = await PerformTokenStepsAsync(command, effect, steps, locks, transaction, cancellationToken).ConfigureAwait(false);

@@ -214,6 +214,8 @@ internal sealed partial class ContextFence(
     public Task AfterTransactionAsync(bool hasCommitted)
     {
         _transaction?.HasCommitted |= hasCommitted;
+        if (_transaction is { Locks.Count: > 0 })
+            _transaction.UpdateGate.Open();
         return _transaction?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
     }
 
@@ -274,8 +276,13 @@ internal sealed partial class ContextFence(
 
     private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)
     {
+        // The gate must be closed before the search, which would otherwise miss a transaction that begins a moment later.
+        transaction.UpdateGate.Close();
         var hasOtherTransaction = transaction.Locks.Any(held => held.HasOpenTransactionOtherThan(transaction) || _checker.Rows.IsLockedByOther(held));
-        return RowCheck.BeforeCommit(transaction, effect, hasOtherTransaction);
+        var check = RowCheck.BeforeCommit(transaction, effect, hasOtherTransaction);
+        if (check.RequiredState != RowState.Updated)
+            transaction.UpdateGate.Open();
+        return check;
     }
 
     /// <summary>Makes the commit depend on the locks, and logs a warning if the transaction has created its snapshot before one of them.</summary>

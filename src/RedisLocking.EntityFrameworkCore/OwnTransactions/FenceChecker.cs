@@ -101,6 +101,12 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             await Rows.AbortAsync(transactionSession).ConfigureAwait(false);
             throw;
         }
+        finally
+        {
+            // An interceptor might use another context before the commit, so other transactions rely on the row lock from now on, instead of waiting.
+            if (HasInterceptors)
+                check.Transaction?.UpdateGate.Open();
+        }
     }
 
     // PostgreSQL lets a transaction become read-only after it has written. The failed check then aborts the transaction, and the commit would
@@ -115,6 +121,9 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
     private async Task<CheckResult> CheckInBatchesAsync(
         IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, SqlSession session, RowCheck check, CancellationToken cancellationToken)
     {
+        if (check.Transaction is { } transaction)
+            await transaction.WaitForRowUpdatesAsync(cancellationToken).ConfigureAwait(false);
+
         var comparison = new TokenComparison(this, session, check);
         while (SelectNextBatch(locks, attempted, check) is [_, ..] batch)
         {

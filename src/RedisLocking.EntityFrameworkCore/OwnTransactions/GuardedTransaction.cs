@@ -24,6 +24,7 @@ internal sealed class GuardedTransaction(object identity)
 {
     private readonly HashSet<HeldLock> _lockedRows = [];
     private volatile bool _hasEnded;
+    private RowUpdateGate? _updateGate;
 
     public object Identity => identity;
 
@@ -35,6 +36,9 @@ internal sealed class GuardedTransaction(object identity)
 
     /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
     public ConcurrentQueue<HeldLock> InnerLocks { get; } = new();
+
+    /// <summary>Gets the gate that is closed while this transaction updates its fence rows and commits.</summary>
+    public RowUpdateGate UpdateGate => LazyInitializer.EnsureInitialized(ref _updateGate, static () => new RowUpdateGate());
 
     /// <summary>Gets or sets the exception with which a check has rejected the transaction. If it's set, the transaction can commit nothing.</summary>
     public LockLostException? Rejection { get; set; }
@@ -107,6 +111,16 @@ internal sealed class GuardedTransaction(object identity)
         {
             if (Locks.Add(held))
                 held.AddTransaction(this);
+        }
+    }
+
+    /// <summary>Waits until no other transaction of the same leases is updating a fence row. Call this before each statement.</summary>
+    public async Task WaitForRowUpdatesAsync(CancellationToken cancellationToken)
+    {
+        foreach (var held in Locks)
+        {
+            foreach (var other in held.GetTransactionsOtherThan(this))
+                await other.UpdateGate.WaitAsync(held.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 

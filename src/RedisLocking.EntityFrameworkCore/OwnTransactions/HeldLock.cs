@@ -86,7 +86,9 @@ internal sealed class HeldLock
     /// <summary>Gets or sets the most recent transaction that has written under the lease.</summary>
     public GuardedTransaction? WrittenIn { get; set; }
 
-    private DateTimeOffset Now => (Request.Transactions?.Time ?? TimeProvider.System).GetUtcNow();
+    public TimeProvider Time => Request.Transactions?.Time ?? TimeProvider.System;
+
+    private DateTimeOffset Now => Time.GetUtcNow();
 
     /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
     public static IEnumerable<HeldLock> From(RunningRequest request)
@@ -108,5 +110,8 @@ internal sealed class HeldLock
     public void AddTransaction(GuardedTransaction transaction) =>
         ImmutableInterlocked.Update(ref _transactions, static (current, added) => current.RemoveAll(other => !other.IsOpen).Add(added), transaction);
 
-    public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => _transactions.Exists(other => !other.IsSameAs(transaction) && other.IsOpen);
+    public IEnumerable<GuardedTransaction> GetTransactionsOtherThan(GuardedTransaction transaction) =>
+        _transactions.Where(other => !other.IsSameAs(transaction));
+
+    public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => GetTransactionsOtherThan(transaction).Any(static other => other.IsOpen);
 }
