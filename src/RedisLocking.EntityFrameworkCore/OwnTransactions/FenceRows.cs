@@ -123,6 +123,23 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return FindLocksWithoutResultAsync(session, statements, locks, cancellationToken);
     }
 
+    /// <summary>Locks or updates the rows like <see cref="FindMismatchedAsync"/>, but rejects a lost lease instead of waiting for a row.</summary>
+    /// <exception cref="LockLostException">Another transaction has locked one of the rows.</exception>
+    public async Task<List<HeldLock>> FindMismatchedWithoutWaitingAsync(
+        SqlSession session, List<HeldLock> locks, RowState state, LockName lost, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var statements = state == RowState.Updated ? Database.UpdateMatchingRowNoWait : Database.LockMatchingRowNoWait;
+            return await FindLocksWithoutResultAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (Database.IsRowLocked(failure))
+        {
+            // The driver's exception is omitted, because an execution strategy would treat it as transient.
+            throw new LockLostException(lost, $"Work under lock '{lost}' was rejected because its lease is lost and another transaction uses the fence row.");
+        }
+    }
+
     /// <summary>Records the tokens, which locks the rows in a transaction. Returns the first lock whose row has a newer token, or null.</summary>
     public async Task<HeldLock?> RecordAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
@@ -207,8 +224,27 @@ internal sealed class FenceRows(IRelationalConnection connection)
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
             {
-                // Retry. MySQL reports a deadlock if the previous holder updates a row on which it has a shared lock while this statement waits for it.
+                // Another transaction has updated the row while this statement was waiting for it.
+                var unrecorded = await FindLocksToRetryAsync(session, locks, cancellationToken).ConfigureAwait(false);
+                if (unrecorded is null)
+                    throw;
+                locks = unrecorded;
             }
+        }
+    }
+
+    // Omits the tokens that a parallel context of the same lease has recorded, because a retry could conflict with that lease's commits again. Returns null
+    // if the conflict has aborted a transaction that the application began without EF Core.
+    private async Task<List<HeldLock>?> FindLocksToRetryAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var query = Database.WithAutocommit(SqlDatabase.FindMatchingRow);
+            return await FindLocksWithoutResultAsync(session, query, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (failure.SqlState == PostgreSqlFailedTransaction)
+        {
+            return null;
         }
     }
 

@@ -29,6 +29,8 @@ internal sealed class HeldLock
 
     public ILockLease Lease { get; }
 
+    public bool IsLost => Lease.Lost.IsCancellationRequested;
+
     /// <summary>Gets the first request that has worked under the lease.</summary>
     public RunningRequest Request { get; }
 
@@ -59,14 +61,14 @@ internal sealed class HeldLock
     /// Gets whether the request has completed and nothing needs the lease anymore: it wasn't lost, and no transaction, unsaved change or request of the
     /// current async flow depends on it. A command that still refers to such a lease has outlived its request.
     /// </summary>
-    public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
+    public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !IsLost && !FromCurrentFlow().Contains(this);
 
     /// <summary>
     /// Gets whether the lease is lost and so old that the cleanup of the fence table might have removed a newer holder's row. A missing row then doesn't
     /// prove that there was no newer holder.
     /// </summary>
     /// <remarks>The limit is half of the minimum age at which a row is removed, which leaves a safety margin.</remarks>
-    public bool MayPredateCleanup => Lease.Lost.IsCancellationRequested && Now - _createdAt > FenceAge.Min / 2;
+    public bool MayPredateCleanup => IsLost && Now - _createdAt > FenceAge.Min / 2;
 
     /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
     public bool HasRead { get; set; }

@@ -8,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// recorded token of a lock. A lease is superseded if that row has a newer token.
 /// </summary>
 /// <remarks>
-/// The row determines the outcome, so a lost lease can still write until a newer holder records its token:
+/// The row determines the outcome, so a lost lease can still write until a newer holder records its token or locks the row:
 /// <list type="bullet">
 /// <item>The row has this lease's token: the check passes (<see cref="VerifyAsync"/>).</item>
 /// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
@@ -87,22 +87,31 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     private async Task<List<HeldLock>> VerifyAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
     {
         var expected = locks.FindAll(held => held.WasRecorded);
-        var mismatched = await Rows.FindMismatchedAsync(session, expected, state, cancellationToken).ConfigureAwait(false);
+        var mismatched = await FindMismatchedAsync(expected, state, cancellationToken).ConfigureAwait(false);
         var verified = expected.Except(mismatched).ToList();
         foreach (var held in verified)
             OnPassed(held, state, hasRecorded: false);
         return [.. locks.Except(verified)];
     }
 
-    // Recording a token would wait for the newer holder's transaction and lock its row. A query that is allowed even with an outdated token needs
-    // neither, so its lock is excluded if the row has a newer token.
+    // A lost lease doesn't wait for its row. The new holder might be waiting for this transaction, and the database could fail either of them.
+    private Task<List<HeldLock>> FindMismatchedAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var lost = state >= RowState.Locked ? locks.Find(held => held.IsLost && !MayQueryWhenSuperseded(held)) : null;
+        return lost is null
+            ? Rows.FindMismatchedAsync(session, locks, state, cancellationToken)
+            : Rows.FindMismatchedWithoutWaitingAsync(session, locks, state, lost.Entry.Name, cancellationToken);
+    }
+
+    // Recording a token would wait for the newer holder's transaction and lock its row. That is unnecessary for a query that is allowed even with an
+    // outdated token, and can deadlock a transaction that has locked data, so these two first look for a newer token without waiting.
     private async Task<List<HeldLock>> ExcludeSupersededAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
         List<HeldLock> remaining = [];
         foreach (var held in locks)
         {
             var isSuperseded = false;
-            if (MayQueryWhenSuperseded(held))
+            if (MayQueryWhenSuperseded(held) || MayDeadlockWithNewerHolder(held))
                 isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
 
             if (isSuperseded)
@@ -112,6 +121,14 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         }
 
         return remaining;
+    }
+
+    // On MySQL, the verification has already locked the row even though it didn't match, and another query might create the snapshot too early.
+    private bool MayDeadlockWithNewerHolder(HeldLock held)
+    {
+        var mayHaveLockedData = check.Transaction is { IsHidden: false };
+        var isProbablySuperseded = held.WasRecorded && (check.IsCommitNext || held.IsLost);
+        return mayHaveLockedData && isProbablySuperseded && !Rows.Provider.LocksRowsWithoutSnapshot;
     }
 
     /// <summary>Writes the token of each lease to its row, unless the row has a newer token.</summary>

@@ -49,6 +49,12 @@ internal abstract class SqlDatabase
     /// </summary>
     public virtual string UpdateMatchingRow => LockMatchingRow;
 
+    /// <summary>Gets a form of <see cref="LockMatchingRow"/> that fails instead of waiting for a row lock, if the dialect has one.</summary>
+    public virtual string LockMatchingRowNoWait => LockMatchingRow;
+
+    /// <summary>Gets a form of <see cref="UpdateMatchingRow"/> that fails instead of waiting for a row lock, if the dialect has one.</summary>
+    public virtual string UpdateMatchingRowNoWait => UpdateMatchingRow;
+
     /// <summary>
     /// Gets a locking query that returns a row if the fence row has a newer token. A non-locking query would create MySQL's snapshot before the token is
     /// recorded.
@@ -118,6 +124,9 @@ internal abstract class SqlDatabase
 
     /// <summary>Returns whether the database has rolled back a statement because of a concurrent one, so that it can be retried.</summary>
     public virtual bool IsConflict(DbException failure) => false;
+
+    /// <summary>Returns whether a statement that doesn't wait has failed because another transaction has locked its row.</summary>
+    public virtual bool IsRowLocked(DbException failure) => false;
 
     /// <summary>Returns whether statements from <see cref="InTransaction"/> have failed because there is no transaction.</summary>
     public virtual bool IsOutsideOfTransaction(DbException failure) => false;

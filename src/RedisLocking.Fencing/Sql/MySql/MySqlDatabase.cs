@@ -15,8 +15,10 @@ internal sealed class MySqlDatabase : SqlDatabase
     private const int RecordChanged = 1020;
     private const int UnknownColumn = 1054;
     private const int UnknownTable = 1146;
+    private const int LockWaitTimeout = 1205;
     private const int Deadlock = 1213;
     private const int UnknownSavepoint = 1305;
+    private const int LockNoWait = 3572;
 
     // Locks the row without changing an existing one. A locking read of a missing row would acquire a gap lock, and so block other lock names.
     private const string LockRow =
@@ -28,6 +30,8 @@ internal sealed class MySqlDatabase : SqlDatabase
     private const string AcceptsLease = "resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id))";
 
     private const string AdvanceTime = "guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)";
+
+    private const string UpdateTime = $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease}";
 
     public override string Name => nameof(SqlFenceDialect.MySql);
 
@@ -45,7 +49,12 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"{FindMatchingRow} LOCK IN SHARE MODE";
 
-    public override string UpdateMatchingRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
+    public override string UpdateMatchingRow => $"{UpdateTime};\n{LockMatchingRow}";
+
+    // MySQL accepts NOWAIT only after FOR SHARE, which MariaDB doesn't have. Each of them executes one comment and ignores the other.
+    public override string LockMatchingRowNoWait => $"{FindMatchingRow} /*!80001 FOR SHARE */ /*M! LOCK IN SHARE MODE */ NOWAIT";
+
+    public override string UpdateMatchingRowNoWait => $"{FindMatchingRow} FOR UPDATE NOWAIT;\n{UpdateTime}";
 
     // MySQL has no error that leaves a transaction in a failed state. After a plain rollback, each later statement would autocommit, so a read-only
     // transaction is started to reject later writes.
@@ -71,6 +80,9 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     // If two statements wait for an insert that is then rolled back, each holds a gap lock that the other needs.
     public override bool IsConflict(DbException failure) => GetErrorNumber(failure) is Deadlock or RecordChanged;
+
+    // MariaDB reports NOWAIT as a timeout.
+    public override bool IsRowLocked(DbException failure) => GetErrorNumber(failure) is LockNoWait or LockWaitTimeout;
 
     public override bool IsOutsideOfTransaction(DbException failure) => GetErrorNumber(failure) is UnknownSavepoint;
 

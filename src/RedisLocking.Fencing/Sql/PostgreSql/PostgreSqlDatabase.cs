@@ -12,6 +12,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private const string UndefinedColumn = "42703";
     private const string NoSuchKey = "42P10";
     private const string UndefinedSchema = "3F000";
+    private const string SerializationFailure = "40001";
+    private const string LockNotAvailable = "55P03";
+
+    // The update is skipped at SERIALIZABLE. That level can track reads by page or table, so the update would cause serialization failures in the
+    // transactions of unrelated locks.
+    private const string UpdateTime =
+        $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable'";
 
     private static readonly string[] ParameterNames = ["@resource", "@token", "@lease_id"];
 
@@ -32,10 +39,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"{FindMatchingRow} FOR SHARE";
 
-    // The update is skipped at SERIALIZABLE. That level can track reads by page or table, so the update would cause serialization failures in the
-    // transactions of unrelated locks.
-    public override string UpdateMatchingRow =>
-        $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable';\n{LockMatchingRow}";
+    public override string UpdateMatchingRow => $"{UpdateTime};\n{LockMatchingRow}";
+
+    public override string LockMatchingRowNoWait => $"{LockMatchingRow} NOWAIT";
+
+    public override string UpdateMatchingRowNoWait => $"{FindMatchingRow} FOR NO KEY UPDATE NOWAIT;\n{UpdateTime}";
 
     // A compatible database might not list any sessions, in which case this returns no row. The second statement clears the statistics snapshot, which would
     // otherwise be cached for the whole transaction.
@@ -64,6 +72,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override string NowWithOffset => NowPlusMilliseconds;
 
     public override bool IsMissingOrInvalidTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
+
+    // If the default isolation level is above READ COMMITTED, even a statement that autocommits fails after it has waited for an update of its row.
+    public override bool IsConflict(DbException failure) => failure.SqlState is SerializationFailure;
+
+    public override bool IsRowLocked(DbException failure) => failure.SqlState is LockNotAvailable;
 
     /// <summary>Sends the statements of all locks in one round trip.</summary>
     public override async Task<List<FenceEntry>> FindMissingAsync(
