@@ -110,10 +110,11 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
         foreach (var state in GetExistingContexts())
         {
+            state.Fence!.WatchOldEntities(request);
             if (state.LatestTransaction is { IsOpen: true })
                 state.OnRequestStarted(request);
             else
-                state.Fence!.WarnOfOpenConnection(request);
+                state.Fence.WarnOfOpenConnection(request);
         }
     }
 

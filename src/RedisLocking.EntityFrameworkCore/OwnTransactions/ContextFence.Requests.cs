@@ -53,6 +53,9 @@ internal sealed partial class ContextFence
         return false;
     }
 
+    /// <inheritdoc cref="LockedEntityTracker.WatchOldEntities"/>
+    public void WatchOldEntities(RunningRequest request) => _entityTracker.WatchOldEntities(request);
+
     /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
     public void OnAttached(object entity) => _entityTracker.OnAttached(entity);
 

@@ -40,7 +40,8 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
             held?.Request.WarnOnce(FencingLog.FenceTableStatementFailed, remedy);
     }
 
-    public static void OnSaveOfOldEntity(string entityTypeName) => RunningRequest.Innermost?.WarnOnce(FencingLog.SavingEntityLoadedBeforeLock, entityTypeName);
+    public static void OnSaveOfOldEntity(RunningRequest? request, string entityTypeName) =>
+        request?.WarnOnce(FencingLog.SavingEntityLoadedBeforeLock, entityTypeName);
 
     public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
     {

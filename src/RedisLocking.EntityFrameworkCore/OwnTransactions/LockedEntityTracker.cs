@@ -17,6 +17,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     private HashSet<object>? _attachedAfterRead;
     private bool _hasReadWithoutLock;
     private CompletedRequest? _watchedRequest;
+    private OldEntityChanges? _oldEntityChanges;
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
@@ -48,6 +49,27 @@ internal sealed class LockedEntityTracker(DbContext context)
         _attachedAfterRead = null;
         _hasReadWithoutLock = false;
         _watchedRequest = null;
+        _oldEntityChanges = null;
+    }
+
+    /// <summary>Watches whether a new request changes entities that were loaded before its lock, and leaves them for a late save.</summary>
+    public void WatchOldEntities(RunningRequest request)
+    {
+        if (!_hasReadWithoutLock || !HeldLock.From(request).Any())
+            return;
+
+        // An enclosing request that has an exclusive lock is already being watched.
+        var isNested = RunningRequest.InCurrentFlow().Any(other => other != request && HeldLock.From(other).Any());
+        if (!isNested)
+            OldEntityChanges.Watch(context, request, changes => _oldEntityChanges = changes);
+    }
+
+    /// <summary>Logs a warning if the save that is running writes a change that <see cref="WatchOldEntities"/> has detected.</summary>
+    public void WarnOfOldEntitiesInLateSave()
+    {
+        var changes = Interlocked.Exchange(ref _oldEntityChanges, null);
+        if (changes is not null && FindModifiedEntityType(changes.Entities) is { } entityTypeName)
+            FenceWarnings.OnSaveOfOldEntity(changes.Request, entityTypeName);
     }
 
     /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
@@ -92,14 +114,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     public void WatchForLateSave(RunningRequest request) => _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow());
 
     /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
-    public string? FindModifiedOldEntityType()
-    {
-        if (_loadedBeforeLock is not { Count: > 0 } loadedBefore)
-            return null;
-
-        var modified = GetEntriesWithoutDetection().Find(entry => entry.State == EntityState.Modified && loadedBefore.Contains(entry.Entity));
-        return modified?.Metadata.ShortName();
-    }
+    public string? FindModifiedOldEntityType() => _loadedBeforeLock is { Count: > 0 } loadedBefore ? FindModifiedEntityType(loadedBefore) : null;
 
     /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
     public bool TrackUnsavedChanges(List<HeldLock> locks)
@@ -122,6 +137,13 @@ internal sealed class LockedEntityTracker(DbContext context)
     // If the entity has a concurrency token, EF Core itself rejects a stale save.
     private static bool CanOverwrite(EntityEntry entry) =>
         entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
+
+    private string? FindModifiedEntityType(HashSet<object> entities)
+    {
+        var modified = GetEntriesWithoutDetection()
+            .Find(entry => entry.State == EntityState.Modified && entities.Contains(entry.Entity) && CanOverwrite(entry));
+        return modified?.Metadata.ShortName();
+    }
 
     // If the tracked entities might be stale, the first command under the lock marks them as loaded before the lock. Entities that can't overwrite newer
     // data, or that might have been read under the lock, are excluded.
