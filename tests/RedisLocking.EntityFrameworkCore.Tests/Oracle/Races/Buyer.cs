@@ -13,6 +13,8 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
     private TaskCompletionSource _mayContinue = NewSignal();
     private Task _run = Task.CompletedTask;
     private IServiceProvider _scope = null!;
+    private bool _hasTransaction;
+    private bool _isInFencedHandler;
 
     public string NextStep { get; private set; } = "";
 
@@ -23,11 +25,13 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     public bool HoldsLock => server.Locks.Held.Count > 0;
 
-    public bool IsInTransaction { get; private set; }
+    public bool IsInTransaction => _hasTransaction || _isInFencedHandler;
 
     public bool IsDone => _run.IsCompleted;
 
     public Exception? Failure { get; private set; }
+
+    public bool HasPurchased => Failure is null && purchase.Outcome != TransactionOutcome.Rollback;
 
     private ShopDb Db => _scope.GetRequiredService<ShopDb>();
 
@@ -76,7 +80,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
             await PauseBeforeAsync("lock");
             HasRequestedLock = true;
-            await _scope.GetRequiredService<IMessageLocks>().RunAsync(new Buy(), _scope, _ => HandleAsync());
+            await SendAsync(new Buy(), HandleAsync);
             if (purchase.Write == WriteStyle.SaveAfterHandler)
             {
                 await PauseBeforeAsync("save");
@@ -87,18 +91,46 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     private async Task HandleAsync()
     {
-        await InTransactionAsync(!purchase.BeginsBeforeLock, async () =>
+        int? stock = purchase.ReadsFirst ? await PauseAndReadAsync() : null;
+        await InTransactionAsync(!purchase.BeginsBeforeLock, () => InNestedMessageAsync(async () =>
         {
-            await PauseBeforeAsync("read");
-            var stock = await ReadAsync(purchase.Read);
+            stock ??= await PauseAndReadAsync();
             await PauseBeforeAsync("write");
-            await WriteAsync(stock - 1);
-        });
+            await WriteAsync(stock.Value - 1);
+        }));
         if (purchase.ReadAfterCommit is { } style)
         {
             await PauseBeforeAsync("read again");
             await ReadAgainAsync(style);
         }
+    }
+
+    private Task SendAsync(object message, Func<Task> handler) => _scope.GetRequiredService<IMessageLocks>().RunAsync(message, _scope, _ => handler());
+
+    private async Task InNestedMessageAsync(Func<Task> work)
+    {
+        if (purchase.Nesting == NestingStyle.None)
+        {
+            await work();
+            return;
+        }
+
+        await PauseBeforeAsync("send");
+        _isInFencedHandler = purchase.Nesting == NestingStyle.Fenced;
+        try
+        {
+            await SendAsync(_isInFencedHandler ? new PlaceFencedOrder(orderId) : new PlaceOrder(orderId), work);
+        }
+        finally
+        {
+            _isInFencedHandler = false;
+        }
+    }
+
+    private async Task<int> PauseAndReadAsync()
+    {
+        await PauseBeforeAsync("read");
+        return await ReadAsync(purchase.Read);
     }
 
     private async Task ReadAgainAsync(ReadStyle style)
@@ -122,12 +154,18 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
         }
 
         await PauseBeforeAsync("begin");
-        IsInTransaction = true;
+        _hasTransaction = true;
         try
         {
             using var scope = purchase.Transaction == TransactionStyle.Scope ? NewScope() : null;
             await using var transaction = scope is null ? await Db.Database.BeginTransactionAsync(purchase.Isolation) : null;
             await work();
+            if (purchase.Outcome != TransactionOutcome.Commit)
+            {
+                await PauseBeforeAsync("roll back");
+                return;
+            }
+
             await PauseBeforeAsync("commit");
             scope?.Complete();
             if (transaction is not null)
@@ -135,7 +173,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
         }
         finally
         {
-            IsInTransaction = false;
+            _hasTransaction = false;
         }
     }
 
@@ -196,4 +234,10 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     [Locked(LockName)]
     private sealed record Buy;
+
+    [Locked("order:{Id}")]
+    private sealed record PlaceOrder(int Id);
+
+    [Locked("order:{Id}"), Fenced<ShopDb>]
+    private sealed record PlaceFencedOrder(int Id);
 }

@@ -35,6 +35,24 @@ internal enum WriteStyle
     SaveAfterHandler,
 }
 
+/// <summary>Whether a request writes in a nested message, which has a lock that no other request uses.</summary>
+internal enum NestingStyle
+{
+    None,
+    Locked,
+    Fenced,
+}
+
+/// <summary>How a request ends its transaction.</summary>
+internal enum TransactionOutcome
+{
+    Commit,
+    Rollback,
+
+    /// <summary>The write uses a context outside of the transaction, so it survives the rollback.</summary>
+    RollbackAfterIndependentWrite,
+}
+
 /// <summary>A locked request that reads the stock and writes it back decremented, so any overlap with another request loses an update.</summary>
 internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
 {
@@ -48,19 +66,33 @@ internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
 
     public ReadStyle? ReadAfterCommit { get; init; }
 
+    /// <summary>Gets whether the handler reads the stock before it begins its transaction or sends its nested message.</summary>
+    public bool ReadsFirst { get; init; }
+
+    public NestingStyle Nesting { get; init; }
+
+    public TransactionOutcome Outcome { get; init; }
+
+    public bool WritesIndependently => Outcome == TransactionOutcome.RollbackAfterIndependentWrite;
+
     public bool UsesUnfencedReader => Read is ReadStyle.UnfencedType or ReadStyle.SeparateConnection;
 
     /// <summary>
-    /// Determines whether the transaction is READ COMMITTED or begins after the lock is acquired. All generated purchases meet the other conditions of the
-    /// guarantee.
+    /// Determines whether the transaction begins after the product's lock is acquired, or is READ COMMITTED and contains the write. All generated purchases
+    /// meet the other conditions of the guarantee.
     /// </summary>
-    public bool IsWithinGuarantee(Provider provider) => !BeginsBeforeLock || IsReadCommitted(provider);
+    public bool IsWithinGuarantee(Provider provider) => !BeginsBeforeLock || (IsReadCommitted(provider) && !WritesIndependently);
 
     /// <summary>Determines whether the transaction creates a snapshot with a read before the lock.</summary>
     public bool HasOldSnapshot(Provider provider) => BeginsBeforeLock && ReadsBeforeLock && UsesSnapshots(provider);
 
     /// <summary>Determines whether the transaction's snapshot can miss a commit of the previous holder, which warning 122 reports.</summary>
-    public bool MayMissCommit(Provider provider) => HasOldSnapshot(provider) || (provider == Provider.PostgreSql && !IsWithinGuarantee(provider));
+    public bool MayMissCommit(Provider provider)
+    {
+        var precedesNestedLock = Nesting != NestingStyle.None && Transaction != TransactionStyle.None;
+        var precedesProductLock = BeginsBeforeLock && (ReadsBeforeLock || provider == Provider.PostgreSql);
+        return UsesSnapshots(provider) && (precedesNestedLock || precedesProductLock);
+    }
 
     private bool IsReadCommitted(Provider provider) => provider switch
     {

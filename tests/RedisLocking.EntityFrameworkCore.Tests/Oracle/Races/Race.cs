@@ -13,6 +13,11 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
 {
     public bool FenceRowExists { get; init; }
 
+    /// <summary>Gets whether the first process detects the loss of its lease when the second request acquires the lock.</summary>
+    public bool DetectsLoss { get; init; }
+
+    public bool HasIndependentWrite => First.WritesIndependently || Second.WritesIndependently;
+
     public static Race Generate(Provider provider, int seed)
     {
         var random = SeededRandom.Create(stream: 3, seed);
@@ -21,7 +26,11 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
         var recordsOnAcquire = first.UsesUnfencedReader || second.UsesUnfencedReader || random.Next(8) == 0;
         var leaseExpires = random.Next(3) > 0;
         var schedule = random.Next();
-        return new Race(first, second, leaseExpires, recordsOnAcquire, schedule) { FenceRowExists = random.Next(2) == 0 };
+        return new Race(first, second, leaseExpires, recordsOnAcquire, schedule)
+        {
+            FenceRowExists = random.Next(2) == 0,
+            DetectsLoss = random.Next(2) == 0,
+        };
     }
 
     public bool IsWithinGuarantee(Provider provider) => First.IsWithinGuarantee(provider) && Second.IsWithinGuarantee(provider);
@@ -45,7 +54,7 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
             _ => false,
         };
         var read = Pick([ReadStyle.ScopedContext, ReadStyle.ScopedContext, .. Enum.GetValues<ReadStyle>()]);
-        return new Purchase(read, bypassesTransaction ? WriteStyle.Save : write)
+        var purchase = new Purchase(read, bypassesTransaction ? WriteStyle.Save : write)
         {
             Transaction = transaction,
             Isolation = isSqlite ? IsolationLevel.Unspecified : PickIsolation(transaction),
@@ -54,6 +63,25 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
             ReadAfterCommit = random.Next(3) == 0
                 ? null
                 : Pick(ReadStyle.ScopedContext, ReadStyle.FromSql, ReadStyle.FactoryContext, ReadStyle.SecondFencedType),
+            ReadsFirst = random.Next(2) == 0,
+        };
+
+        // A [Fenced] handler must save through its own context. On SQLite, an independent write would wait for the request's transaction.
+        var canNest = purchase.Write is not (WriteStyle.SaveAfterHandler or WriteStyle.SecondFencedType);
+        var canWriteIndependently = beginsBeforeLock && transaction == TransactionStyle.Context && !isSqlite;
+        return random.Next(8) switch
+        {
+            0 when canNest => purchase with { Nesting = NestingStyle.Locked },
+            1 or 2 when canNest => purchase with { Nesting = NestingStyle.Fenced },
+            3 when beginsBeforeLock => purchase with { Outcome = TransactionOutcome.Rollback },
+            4 when canWriteIndependently => purchase with
+            {
+                Outcome = TransactionOutcome.RollbackAfterIndependentWrite,
+                Write = WriteStyle.SecondFencedType,
+                Isolation = IsolationLevel.ReadCommitted,
+                ReadAfterCommit = null,
+            },
+            _ => purchase,
         };
 
         IsolationLevel PickIsolation(TransactionStyle style) => Pick(

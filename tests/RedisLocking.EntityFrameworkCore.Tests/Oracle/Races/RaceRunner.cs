@@ -9,7 +9,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 /// <item>Within the guarantee, the stock decreases by exactly the number of successful requests, and no warning is logged.</item>
 /// <item>Within the guarantee, a request fails only if its lease has expired, or if it would have waited for the other request.</item>
 /// <item>A transaction from before the lock that hasn't read before the lock follows the same rules, but can log warning 122 on PostgreSQL.</item>
+/// <item>A nested message follows the same rules, but can log warning 122 for its own lock if its sender's transaction uses a snapshot.</item>
 /// <item>With a snapshot from before the lock, an update is lost only with warning 122, and only after a commit that can't update the fence row.</item>
+/// <item>A write outside of a rolled-back transaction from before the lock is lost only with warning 110.</item>
 /// </list>
 /// </summary>
 internal sealed class RaceRunner : IAsyncDisposable
@@ -51,7 +53,7 @@ internal sealed class RaceRunner : IAsyncDisposable
     {
         if (race.IsWithinGuarantee(_database.Provider))
             WithinGuarantee++;
-        if (!race.HasOldSnapshot(_database.Provider))
+        if (!race.HasOldSnapshot(_database.Provider) && !race.HasIndependentWrite)
             return await CheckNoUpdateIsLostAsync(race);
 
         // A process logs each warning only once, so this race needs new processes to show whether it causes one.
@@ -64,10 +66,11 @@ internal sealed class RaceRunner : IAsyncDisposable
             return null;
 
         LostWithWarning++;
-        if (!newer.Warnings.Contains(LogEventIds.SnapshotBeforeLock))
+        var expectedWarning = race.Second.WritesIndependently ? LogEventIds.ReadWithoutToken : LogEventIds.SnapshotBeforeLock;
+        if (!newer.Warnings.Contains(expectedWarning))
             return $"An update was lost without a warning. {result}";
 
-        var isDocumentedLoss = result.LostUpdates > 0 && MayLeaveRowUnchanged(race);
+        var isDocumentedLoss = result.LostUpdates > 0 && (race.Second.WritesIndependently || MayLeaveRowUnchanged(race));
         return isDocumentedLoss ? null : $"The fence accepted a write that was based on a stale snapshot. {result}";
     }
 
@@ -98,7 +101,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         var isSerializableOnPostgreSql = _database.Provider == Provider.PostgreSql && first.Isolation == System.Data.IsolationLevel.Serializable;
         var recordsOutsideOfSnapshot = _database.IsMySql
             && race.Second is { Transaction: TransactionStyle.Context, Read: ReadStyle.FactoryContext or ReadStyle.SecondFencedType };
-        return first.Transaction == TransactionStyle.Scope || isSerializableOnPostgreSql || recordsOutsideOfSnapshot;
+        return first.Transaction == TransactionStyle.Scope || first.WritesIndependently || isSerializableOnPostgreSql || recordsOutsideOfSnapshot;
     }
 
     private async Task<string?> CheckNoUpdateIsLostAsync(Race race)
@@ -157,13 +160,17 @@ internal sealed class RaceRunner : IAsyncDisposable
         while (!first.IsDone || !second.IsDone)
         {
             var next = SelectNext(race, first, second, steps.Count);
-            hasOverlapped |= next == second && IsAboutToOverlap(first, second);
+            var isTakeover = next == second && IsAboutToOverlap(first, second);
+            if (isTakeover && race.DetectsLoss && first.HoldsLock)
+                older.Locks.Lose(Buyer.LockName);
+
+            hasOverlapped |= isTakeover;
             steps.Add($"{(next == first ? "first" : "second")}: {next.NextStep}");
             await next.StepAsync();
         }
 
         var stock = await _observer.Products.Where(product => product.Id == Buyer.ProductId).Select(product => product.Stock).SingleAsync();
-        var successes = (first.Failure is null ? 1 : 0) + (second.Failure is null ? 1 : 0);
+        var successes = (first.HasPurchased ? 1 : 0) + (second.HasPurchased ? 1 : 0);
         return new RaceResult(first.Failure, second.Failure, LostUpdates: stock - (FullStock - successes), hasOverlapped, steps);
     }
 
