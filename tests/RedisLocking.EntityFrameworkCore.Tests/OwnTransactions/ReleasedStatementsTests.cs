@@ -1,13 +1,15 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 /// <summary>
-/// Verifies that a process of version 0.5.0 and a current process fence each other through one row. The statements are copied from that version.
+/// Verifies that a process of version 0.5.0 or 0.6.0 and a current process fence each other through one row. The statements are copied from those
+/// versions. They differ only in the update that 0.6.0 sends before the check of a commit, except on SQLite.
 /// </summary>
-/// <remarks>In these tests, <i>released</i> refers to that published version, and not to the release of a lock.</remarks>
-public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string recordSql, string checkSql) : LockedShopTest(databases, provider)
+/// <remarks>In these tests, <i>released</i> refers to a published version, and not to the release of a lock.</remarks>
+public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string recordSql, string checkSql, string updateSql = "")
+    : LockedShopTest(databases, provider)
 {
     [Fact]
-    public async Task Version_0_5_holder_is_accepted_until_a_current_holder_records_a_newer_token()
+    public async Task Holder_of_a_released_version_is_accepted_until_a_current_holder_records_a_newer_token()
     {
         Start();
 
@@ -16,16 +18,18 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
             var olderToken = HeldLease.FencingToken.Value - 1;
             (await IsAcceptedAsync(recordSql, olderToken)).ShouldBeTrue();
             (await IsAcceptedAsync(checkSql, olderToken)).ShouldBeTrue();
+            (await IsAcceptedAsync(updateSql + checkSql, olderToken)).ShouldBeTrue();
 
             await BuyAsync(Db);
 
             (await IsAcceptedAsync(checkSql, olderToken)).ShouldBeFalse();
+            (await IsAcceptedAsync(updateSql + checkSql, olderToken)).ShouldBeFalse();
             (await IsAcceptedAsync(recordSql, olderToken)).ShouldBeFalse();
         });
     }
 
     [Fact]
-    public async Task Current_holder_is_rejected_after_a_version_0_5_holder_records_a_newer_token()
+    public async Task Current_holder_is_rejected_after_a_released_version_records_a_newer_token()
     {
         Start();
 
@@ -37,12 +41,13 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
             await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
 
             (await IsAcceptedAsync(checkSql, NewerLease.Token)).ShouldBeTrue();
+            (await IsAcceptedAsync(updateSql + checkSql, NewerLease.Token)).ShouldBeTrue();
         });
 
         await StockShouldBeAsync(99);
     }
 
-    /// <summary>Runs statements of version 0.5.0, and returns whether they accept the fencing token.</summary>
+    /// <summary>Runs statements of a released version, and returns whether they accept the fencing token.</summary>
     private async Task<bool> IsAcceptedAsync(string statements, long token)
     {
         await using var db = Database.NewShop();
@@ -62,7 +67,11 @@ public sealed class PostgreSqlReleasedStatementsTests(Databases databases) : Rel
     WHERE fence.token < excluded.token OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
     RETURNING token
     """,
-    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id FOR SHARE");
+    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id FOR SHARE",
+    """
+    UPDATE lock_fence SET guarded_at = now()
+    WHERE resource = @resource AND token = @token AND lease_id = @lease_id AND current_setting('transaction_isolation') <> 'serializable';
+    """);
 
 [Tier.System]
 public sealed class MySqlConnectorReleasedStatementsTests(Databases databases) : ReleasedStatementsTests(
@@ -77,7 +86,11 @@ public sealed class MySqlConnectorReleasedStatementsTests(Databases databases) :
     WHERE resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id));
     COMMIT
     """,
-    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id LOCK IN SHARE MODE");
+    "SELECT token FROM lock_fence WHERE resource = @resource AND token = @token AND lease_id = @lease_id LOCK IN SHARE MODE",
+    """
+    UPDATE lock_fence SET guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)
+    WHERE resource = @resource AND token = @token AND lease_id = @lease_id;
+    """);
 
 [Tier.Unit]
 public sealed class SqliteReleasedStatementsTests(Databases databases) : ReleasedStatementsTests(
