@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
@@ -24,6 +25,29 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         });
 
         await StockShouldBeAsync(98);
+    }
+
+    [Theory]
+    [InlineData(false, false, false, 99)]
+    [InlineData(false, true, true, 99)]
+    [InlineData(true, true, true, 100)]
+    public async Task Lost_message_fails_after_its_commit_only_if_it_uses_its_cancellation_token(bool isFenced, bool usesToken, bool fails, int stock)
+    {
+        Start();
+        object message = isFenced ? new FencedSell(Id) : new Sell(Id);
+
+        var failure = await Record.ExceptionAsync(() => Scope.GetRequiredService<IMessageLocks>().RunAsync(message, Scope, HandleAsync));
+
+        (failure?.GetType()).ShouldBe(fails ? typeof(LockLostException) : null);
+        await StockShouldBeAsync(stock);
+
+        async Task HandleAsync(CancellationToken cancellationToken)
+        {
+            await BuyAsync(Db);
+            Locks.Lose(HeldLease.Name);
+            await Eventually.BecomesTrueAsync(() => cancellationToken.IsCancellationRequested, "the loss cancels the handler");
+            await Db.Products.CountAsync(usesToken ? cancellationToken : CancellationToken.None);
+        }
     }
 
     [Fact]
