@@ -33,6 +33,22 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
+    public async Task Lost_lease_without_a_competitor_can_lock_and_update_its_fence_row()
+    {
+        Start();
+
+        await RunLockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            Locks.Lose(HeldLease.Name);
+            await BuyInSqlAsync(Db);
+            await transaction.CommitAsync();
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
     public async Task Previous_holder_is_rejected_after_a_read_even_if_the_reading_transaction_is_rolled_back()
     {
         Start();
