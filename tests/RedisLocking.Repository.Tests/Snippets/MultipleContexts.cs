@@ -55,6 +55,15 @@ internal static class MultipleContexts
         #endregion
     }
 
+    public static async Task<int> HandleAsync(DbContext contracts, int id)
+    {
+        #region ef-message-cancellation
+        contracts.Add(new Contract(id));
+        await contracts.SaveChangesAsync(CancellationToken.None);
+        return await contracts.Set<Contract>().CountAsync(CancellationToken.None);
+        #endregion
+    }
+
     private static Task<int> ArchiveContractAsync(ContractsDb contracts, int id) => contracts.Remove(new Contract(id)).Context.SaveChangesAsync();
 
     private static Task<int> SignContractAsync(DbContext contracts, int id) => contracts.Add(new Contract(id)).Context.SaveChangesAsync();
