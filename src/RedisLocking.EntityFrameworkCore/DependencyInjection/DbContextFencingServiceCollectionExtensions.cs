@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using RedisLocking;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Attributes.Transactions;
@@ -12,14 +13,24 @@ using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Provides an extension method that registers fencing for a <see cref="DbContext"/>.</summary>
+/// <summary>Provides extension methods that register fencing for a <see cref="DbContext"/>.</summary>
 public static class DbContextFencingServiceCollectionExtensions
 {
+    /// <inheritdoc cref="FenceHostBuilderExtensions.AddFence{TContext}(IHostApplicationBuilder, Action{DbContextFencingOptions}?)"/>
+    /// <param name="services">The service collection. The context and the lock provider can be registered before or after this call.</param>
+    /// <param name="configure">A delegate that configures the options.</param>
+    public static IServiceCollection AddFence<TContext>(this IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
+        where TContext : DbContext
+    {
+        var recommended = new DbContextFencingOptions { IsFromAddFence = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false };
+        return Add<TContext>(services, recommended, configure);
+    }
+
     /// <summary>
     /// Enables <c>[Fenced&lt;TContext&gt;]</c> on endpoints and messages, and stores the responses of idempotent requests in the context's database. With
     /// <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, it also fences every locked request in application-managed transactions. The context and
     /// the lock provider can be registered before or after this call. The model must include the tables of <c>AddLockingTables</c>. Prefer
-    /// <c>builder.AddFence&lt;TContext&gt;()</c>.
+    /// <c>AddFence&lt;TContext&gt;()</c>.
     /// </summary>
     /// <typeparam name="TContext">The type of the context.</typeparam>
     /// <param name="services">The service collection.</param>
@@ -31,7 +42,7 @@ public static class DbContextFencingServiceCollectionExtensions
         where TContext : DbContext =>
         Add<TContext>(services, new DbContextFencingOptions(), configure);
 
-    internal static IServiceCollection Add<TContext>(IServiceCollection services, DbContextFencingOptions options, Action<DbContextFencingOptions>? configure)
+    private static IServiceCollection Add<TContext>(IServiceCollection services, DbContextFencingOptions options, Action<DbContextFencingOptions>? configure)
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -43,7 +54,9 @@ public static class DbContextFencingServiceCollectionExtensions
             if (configure is null && !isAddFenceAfterAddFencing)
                 return services;
 
-            throw new InvalidOperationException($"AddFence or AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
+            var previousMethod = wasRecommended ? nameof(AddFence) : nameof(AddFencing);
+            var remedy = isAddFenceAfterAddFencing ? "Remove that call, and set its options in AddFence." : "Set its options in the first call.";
+            throw new InvalidOperationException($"{previousMethod}<{typeof(TContext).Name}> was called before. {remedy}");
         }
 
         configure?.Invoke(options);

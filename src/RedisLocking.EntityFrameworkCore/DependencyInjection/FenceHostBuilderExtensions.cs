@@ -48,7 +48,7 @@ public static class FenceHostBuilderExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(builder);
-        Add<TContext>(builder.Services, configure);
+        builder.Services.AddFence<TContext>(configure);
         return builder;
     }
 
@@ -57,13 +57,6 @@ public static class FenceHostBuilderExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.ConfigureServices((_, services) => Add<TContext>(services, configure));
-    }
-
-    private static void Add<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure)
-        where TContext : DbContext
-    {
-        var recommended = new DbContextFencingOptions { IsFromAddFence = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false };
-        DbContextFencingServiceCollectionExtensions.Add<TContext>(services, recommended, configure);
+        return builder.ConfigureServices((_, services) => services.AddFence<TContext>(configure));
     }
 }

@@ -11,7 +11,7 @@ internal static partial class FencingLog
     public const string Category = "RedisLocking.Fencing";
 
     private const string OwnTransactionsAdvice =
-        "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone. That fences only under [Locked], and not under [Idempotent]";
+        "remove [Fenced], and use AddFence<TContext>() alone. That fences only under [Locked], and not under [Idempotent]";
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced transaction. That commit only releases a savepoint, so an event or an email "

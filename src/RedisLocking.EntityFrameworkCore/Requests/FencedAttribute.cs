@@ -90,10 +90,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     {
         var registration = services.GetService<FencingRegistration<TContext>>();
         if (registration is null && !TestHost.IsTestWithoutHost(services))
-        {
-            throw new InvalidOperationException(
-                $"[Fenced<{ContextName}>] requires fencing to be registered. Call builder.AddFence<{ContextName}>() or services.AddFencing<{ContextName}>().");
-        }
+            throw new InvalidOperationException($"[Fenced<{ContextName}>] requires fencing to be registered. Call services.AddFence<{ContextName}>().");
 
         return registration;
     }

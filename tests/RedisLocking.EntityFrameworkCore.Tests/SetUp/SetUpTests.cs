@@ -73,7 +73,7 @@ public sealed class SetUpTests
 
     [Fact]
     public void Setup_check_reports_a_missing_fence_registration() =>
-        GetSetupError<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFencing<ShopDb>()");
+        GetSetupError<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFence<ShopDb>()");
 
     [Fact]
     public void Setup_check_reports_a_missing_context_registration() =>
