@@ -9,6 +9,9 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
+/// The non-generic <see cref="FencedAttribute"/> represents the one implementation that is registered as a singleton service of this type.
+/// </para>
+/// <para>
 /// If a handler sends a nested request in the same service scope, and both requests have equal <see cref="IFencedWork"/> attributes, the nested
 /// request joins the open transaction. <see cref="RunAsync"/> isn't called for it.
 /// </para>

@@ -10,6 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.Configuration;
 /// </remarks>
 internal sealed class GuardUsage
 {
+    private static readonly string?[] Libraries = [typeof(GuardUsage).Assembly.GetName().Name, typeof(IFencedWork).Assembly.GetName().Name];
     private static readonly Lazy<GuardUsage> Shared = new(WatchProcess);
 
     private volatile bool _isPossible;
@@ -23,17 +24,17 @@ internal sealed class GuardUsage
     /// <summary>Sets <see cref="IsPossible"/> if the assembly might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public void Inspect(Assembly assembly)
     {
-        if (_isPossible || assembly.IsDynamic)
+        // The core library refers to the non-generic attribute only to resolve it.
+        if (_isPossible || assembly.IsDynamic || assembly == typeof(AssemblyUses).Assembly)
             return;
 
-        var library = typeof(GuardUsage).Assembly.GetName().Name;
-        var referencesLibrary = Array.Exists(assembly.GetReferencedAssemblies(), reference => reference.Name == library);
+        var referencesLibrary = Array.Exists(assembly.GetReferencedAssemblies(), reference => Libraries.Contains(reference.Name));
         if (!referencesLibrary)
             return;
 
         // Without metadata, assume that the assembly uses them.
         var uses = AssemblyUses.Get(assembly);
-        if (uses is null || uses.References("FencedAttribute`1") || uses.References("DbContextGuardExtensions"))
+        if (uses is null || uses.References("FencedAttribute") || uses.References("FencedAttribute`1") || uses.References("DbContextGuardExtensions"))
             _isPossible = true;
     }
 

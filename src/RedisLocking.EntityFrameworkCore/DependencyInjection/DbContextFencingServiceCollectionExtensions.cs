@@ -65,6 +65,7 @@ public static class DbContextFencingServiceCollectionExtensions
 
         var registration = new FencingRegistration<TContext>(options, services);
         services.AddSingleton(registration).AddSingleton<FencingRegistration>(registration);
+        services.AddSingleton<IFencedWork>(new FencedAttribute<TContext>());
         services.TryAddSingleton(new FencedDatabase());
         services.TryAddSingleton<StartupChecks>();
         services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));

@@ -15,7 +15,8 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
-/// For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.
+/// For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>. In a project that can't reference the context, use the
+/// non-generic <see cref="FencedAttribute"/>.
 /// </para>
 /// <para>
 /// The application fails to start if the attribute is used without <c>[Locked]</c> or <c>[Idempotent]</c>, with <c>WhenUnavailable.Proceed</c>, with only

@@ -95,9 +95,10 @@ internal sealed class RecordedDatabase(IAnswerStore responseStore) : IAnswerStor
 }
 
 /// <summary>Runs a handler in a transaction of the <see cref="RecordedDatabase"/>.</summary>
+/// <remarks>To use it through <c>[Fenced]</c>, register an instance as <see cref="IFencedWork"/>.</remarks>
 /// <param name="database">A name that distinguishes a second database from the first.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]
-internal sealed class FencedAttribute(string? database = null) : Attribute, IFencedWork
+internal sealed class RecordedFenceAttribute(string? database = null) : Attribute, IFencedWork
 {
     public string? Database => database;
 

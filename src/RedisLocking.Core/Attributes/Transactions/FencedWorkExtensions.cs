@@ -1,0 +1,20 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.Core.Attributes.Transactions;
+
+/// <summary>Provides an extension method that determines which database a <c>[Fenced]</c> attribute refers to.</summary>
+internal static class FencedWorkExtensions
+{
+    /// <summary>
+    /// Replaces the non-generic <c>[Fenced]</c> with the attribute of the fenced context, so that both forms are equal and share one transaction.
+    /// </summary>
+    /// <remarks>Unless exactly one context is fenced, the attribute is returned unchanged, and each of its methods throws the configuration error.</remarks>
+    public static IFencedWork Resolve(this IFencedWork work, IServiceProvider services)
+    {
+        if (work is not FencedAttribute)
+            return work;
+
+        var registered = services.GetService<IEnumerable<IFencedWork>>()?.ToArray();
+        return registered is [var single] ? single : work;
+    }
+}
