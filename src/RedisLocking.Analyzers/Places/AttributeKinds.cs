@@ -16,7 +16,7 @@ internal static class AttributeKinds
             return AttributeKind.Locked;
         if (type.Is("RedisLocking.IdempotentAttribute"))
             return AttributeKind.Idempotent;
-        // FencedAttribute in RedisLocking.EntityFrameworkCore implements this interface.
+        // Both [Fenced] and [Fenced<TContext>] implement this interface.
         return type.Is("RedisLocking.IFencedWork") ? AttributeKind.Fenced : null;
     }
 }

@@ -28,8 +28,8 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         if (Validate(endpoint) is { } error)
             return _ => throw new InvalidOperationException(error);
 
-        var fenced = new FencedEndpoint(
-            endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
+        var work = endpoint.Metadata.GetRequiredMetadata<IFencedWork>().Resolve(services);
+        var fenced = new FencedEndpoint(work, locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
         return context => requests.RunAsync(context, fenced);
     }
 
@@ -54,12 +54,12 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         }
     }
 
-    private static string? FindViolatedRule(Endpoint endpoint, LockPolicy? lockPolicy, IdempotencyPolicy? idempotencyPolicy)
+    private string? FindViolatedRule(Endpoint endpoint, LockPolicy? lockPolicy, IdempotencyPolicy? idempotencyPolicy)
     {
         if (endpoint.IsHubOrGrpc())
             return "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it";
 
-        var databaseCount = endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count();
+        var databaseCount = endpoint.Metadata.GetOrderedMetadata<IFencedWork>().DistinctBy(work => work.Resolve(services)).Count();
         if (databaseCount > 1)
             return FencingRules.MultipleDatabasesError;
 

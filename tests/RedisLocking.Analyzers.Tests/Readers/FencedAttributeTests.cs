@@ -20,6 +20,7 @@ public sealed class FencedAttributeTests
 
     [Theory]
     [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", GuardAdvice)]
+    [InlineData("public class Orders { [{|RL0009:Fenced|}] public void Pay() { } }", GuardAdvice)]
     [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", GuardAdvice)]
     [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "apply it to the page class")]
     [InlineData(
@@ -37,6 +38,7 @@ public sealed class FencedAttributeTests
 
     [Theory]
     [InlineData("""[Locked("a"), Fenced<int>] record Pay : IRequest;""")]
+    [InlineData("""[Locked("a"), Fenced] record Pay : IRequest;""")]
     [InlineData("""public class Orders : ControllerBase { [Idempotent, Fenced<int>] public void Pay() { } }""")]
     [InlineData("""static class Routes { static void Map(WebApplication app) => app.MapPost("/", [Idempotent, Fenced<int>] () => 1); }""")]
     [InlineData("""[assembly: ReadsLockAttributes(AttributePlaces.Messages)] [Locked("a"), Fenced<int>] record Pay;""")]

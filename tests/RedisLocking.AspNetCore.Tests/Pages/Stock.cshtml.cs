@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.RazorPages;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 

@@ -24,6 +24,7 @@ internal static class FencedApp
             collection =>
             {
                 collection.AddSingleton(provider => new RecordedDatabase(((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore));
+                collection.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
                 collection.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
                 if (withMiddleware)
                     collection.AddIdempotency();

@@ -17,7 +17,7 @@ public sealed class FencedStartupTests
     private static readonly Dictionary<string, Action<WebApplication>> InvalidEndpoints = new()
     {
         ["add [Locked] or [Idempotent]"] = app => app.MapPost("/", [Fenced] () => ""),
-        ["two different [Fenced]"] = app => app.MapGroup("").WithMetadata(new FencedAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
+        ["two different [Fenced]"] = app => app.MapGroup("").WithMetadata(new RecordedFenceAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
         ["readers and the holders"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
         ["of a semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
         ["WhenUnavailable.Proceed"] = app => app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),

@@ -13,6 +13,7 @@ internal static class FencedApp
     {
         var app = new TestApp(configure);
         app.Services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<IAnswerStore>()));
+        app.Services.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
         app.Services.Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort }));
         return app
             .AddHandler<Fence>()
@@ -53,7 +54,7 @@ internal sealed record ShortFence(string Name, Func<Task> Handler) : Work(Handle
 [Locked("{Name}", ShareHeld = true), Fenced]
 internal sealed record SharingFence(string Name, Func<Task> Handler) : Work(Handler);
 
-[Locked("{Name}"), Fenced("audit")]
+[Locked("{Name}"), RecordedFence("audit")]
 internal sealed record Audit(string Name, Func<Task> Handler) : Work(Handler);
 
 [Locked("{Name}")]

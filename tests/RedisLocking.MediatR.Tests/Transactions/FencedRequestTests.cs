@@ -179,7 +179,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Locked("a", Policy = "open"), Fenced]
     private sealed record Proceeding : IRequest<int>;
 
-    [Locked("a"), Fenced, Fenced("audit")]
+    [Locked("a"), Fenced, RecordedFence("audit")]
     private sealed record Twice : IRequest<int>;
 
     [Locked("a"), Fenced]

@@ -1,7 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>
-/// Verifies that <c>ReadsLockAttributes</c> doesn't cover <c>[Fenced]</c>, because code that acquires locks doesn't begin fenced transactions.
+/// Verifies that <c>[Fenced]</c> is never ignored. <c>ReadsLockAttributes</c> doesn't cover it, because code that acquires locks begins no transaction.
 /// </summary>
 [Tier.System]
 public sealed class FencedTests
@@ -32,6 +32,11 @@ public sealed class FencedTests
         await application.ShouldNotStartAsync("has the [Fenced] attribute, but the services that enforce it are not registered. Call builder.AddRedisLocks().");
         (await application.GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
+
+    [Fact]
+    public Task Startup_fails_for_a_fenced_endpoint_without_the_EF_Core_package() =>
+        new Application(".AddEndpointLocking()", """app.MapPost("/", [Locked("a"), Fenced] () => Work.Run());""")
+        { OmittedPackage = "RedisLocking.EntityFrameworkCore" }.ShouldNotStartAsync("Add the package RedisLocking.EntityFrameworkCore");
 
     [Fact]
     public Task Fenced_MediatR_request_fails_without_the_adapter() =>

@@ -96,6 +96,7 @@ public sealed class FencedMessageTests
 
     private static IServiceCollection AddDatabase(IServiceCollection services) => services.AddTestLocking()
         .AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<TestLocks>().Answers))
+        .AddSingleton<IFencedWork>(new RecordedFenceAttribute())
         .AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
 
     [Locked("product:{Id}"), Fenced]

@@ -116,7 +116,7 @@ internal sealed class RunningMessage : RunningRequest
         {
             TResult result;
             if (_locks.Settings.Fenced is { } fenced)
-                result = await RunFencedAsync(fenced, work).ConfigureAwait(false);
+                result = await RunFencedAsync(fenced.Resolve(Scope!), work).ConfigureAwait(false);
             else
                 result = await work(HandlerCancellationToken).ConfigureAwait(false);
             RecordSuccess();

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Mvc.RazorPages;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Pages.Wrong;
 
