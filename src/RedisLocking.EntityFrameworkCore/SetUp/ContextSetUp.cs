@@ -33,8 +33,13 @@ internal static class ContextSetUp
         return ContextState.GetOrCreate(context);
     }
 
-    private static FencingSetUpException CreateOptionsIgnoredException(DbContext context, string alternative) => new(
-        $"{context.GetType().Name} does not use the options that AddFence or AddFencing has configured. Give it a constructor that takes "
-        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and specify that type in the call, not its base class. "
-        + "It cannot use a custom internal service provider, and no other registration may replace its options. In a test, call AddTestLocking.");
+    private static FencingSetUpException CreateOptionsIgnoredException(DbContext context, string alternative)
+    {
+        var name = context.GetType().Name;
+        return new FencingSetUpException(
+            $"{name} does not use the options that fencing has configured. Register it with AddDbContext<{name}>(), and remove any registration that "
+            + $"builds its options, such as in an Autofac module. Give it a constructor that takes DbContextOptions<{name}>{alternative}. "
+            + $"Specify {name} in AddFence, not its base class. "
+            + "It cannot use a custom internal service provider, and no other registration may replace its options. In a test, call AddTestLocking.");
+    }
 }
