@@ -56,8 +56,9 @@ internal static partial class FencingLog
 
     [LoggerMessage(109, LogLevel.Warning,
         "{Request} commits with {Context} for the second time under one lease. If a newer holder acquires the lock between the commits, the first "
-        + "remains and the second is rejected. Put the writes into one transaction, or add [Fenced] if the context is scoped. A second context "
-        + "must join that transaction with SetDbConnection and UseTransaction",
+        + "remains and the second is rejected. If the commits are independent, as in an outbox, no change is needed. Otherwise, put the writes into one "
+        + "transaction. [Fenced] does that only if they all use the scoped context of the request. It rejects a write through another context, such as "
+        + "one from a new scope or a factory, unless that context joins the transaction with SetDbConnection and UseTransaction",
         EventName = "SecondCommit")]
     public static partial void SecondCommitUnderLease(ILogger logger, string request, string context);
 
