@@ -153,4 +153,9 @@ internal static partial class FencingLog
         + "other contexts and connections aren't protected. Send it from a scope of the container that registers the context, or pass that scope "
         + "to IMessageLocks.RunAsync")]
     public static partial void TokenNotRecordedOnAcquire(ILogger logger, string request, string context);
+
+    [LoggerMessage(135, LogLevel.Information,
+        "Old fence rows of {Context} aren't removed, because the context is a singleton, whose connection can't be used concurrently. Register it "
+        + "as scoped, or set RemoveOldRows to false and call AddFencingCleanup with a step that opens a separate connection")]
+    public static partial void CleanupSkippedForSingleton(ILogger logger, string context);
 }

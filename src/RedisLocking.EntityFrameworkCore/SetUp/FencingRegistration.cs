@@ -36,6 +36,15 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
     /// <summary>Determines whether each consumer in a scope gets a different instance of the context.</summary>
     public bool IsTransient(IServiceProvider scope) => _isTransient ??= CreatesSeparateInstances(scope);
 
+    /// <summary>Determines whether all scopes share one instance of the context. The application might be using such an instance at any time.</summary>
+    /// <remarks>This compares instances, because another container can override the lifetime in the service collection.</remarks>
+    public async Task<bool> IsSingletonAsync(IServiceProvider scope)
+    {
+        var otherScope = scope.CreateAsyncScope();
+        await using (otherScope.ConfigureAwait(false))
+            return ReferenceEquals(GetContext(scope), GetContext(otherScope.ServiceProvider));
+    }
+
     protected static DbContext Resolve(IServiceProvider scope, Type type) =>
         scope.GetService(type) as DbContext
         ?? throw new FencingSetUpException(

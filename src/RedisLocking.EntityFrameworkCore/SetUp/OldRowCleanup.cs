@@ -24,7 +24,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         if (isDisabled)
             return 0;
 
-        var connection = FindConnection(scope);
+        var connection = await FindConnectionAsync(scope).ConfigureAwait(false);
         if (connection is null)
             return 0;
 
@@ -47,16 +47,21 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         }
     }
 
-    /// <summary>Returns the context's connection, or null if the context can't be created without a request. That case is logged once.</summary>
-    private IRelationalConnection? FindConnection(IServiceProvider scope)
+    /// <summary>Returns the context's connection, or null if the context is a singleton or needs a request. The reason is logged once.</summary>
+    private async Task<IRelationalConnection?> FindConnectionAsync(IServiceProvider scope)
     {
+        var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
         try
         {
-            return registration.GetContext(scope).GetService<IRelationalConnection>();
+            if (!await registration.IsSingletonAsync(scope).ConfigureAwait(false))
+                return registration.GetContext(scope).GetService<IRelationalConnection>();
+
+            if (_hasLoggedSkip.TrySet())
+                FencingLog.CleanupSkippedForSingleton(logger, registration.ContextType.Name);
+            return null;
         }
         catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && DriverExceptions.Find(failure) is null)
         {
-            var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
             if (_hasLoggedSkip.TrySet())
                 FencingLog.CleanupSkippedWithoutDatabase(logger, registration.ContextType.Name, failure);
             return null;

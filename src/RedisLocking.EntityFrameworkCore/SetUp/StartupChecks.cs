@@ -89,6 +89,9 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         var scope = services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
+            if (await registration.IsSingletonAsync(scope.ServiceProvider).ConfigureAwait(false))
+                return;
+
             // Skip a connection object that the application has created. Requests are already running, and their contexts might share it.
             var context = registration.GetContext(scope.ServiceProvider);
             var relationalOptions = RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>());
