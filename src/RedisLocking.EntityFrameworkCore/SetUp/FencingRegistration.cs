@@ -52,7 +52,7 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
 
     private bool CreatesSeparateInstances(IServiceProvider scope)
     {
-        var descriptor = services.LastOrDefault(service => service.ServiceType == contextType && !service.IsKeyedService);
+        var descriptor = services.FindDescriptor(contextType);
         if (descriptor is not { Lifetime: ServiceLifetime.Transient })
             return false;
         if (descriptor.ImplementationType is not null)

@@ -13,12 +13,13 @@ internal static class RegisteredContexts
         .Where(type => type != typeof(DbContext) && !type.IsAbstract)
         .Distinct();
 
-    public static DatabaseIdentity FindDatabase(IServiceProvider scope, Type contextType)
+    public static DatabaseIdentity FindDatabase(IServiceCollection services, IServiceProvider scope, Type contextType)
     {
         try
         {
-            var options = scope.GetService(typeof(DbContextOptions<>).MakeGenericType(contextType)) as DbContextOptions;
-            return options is null ? DatabaseIdentity.Unknown : DatabaseIdentity.From(options);
+            var options = TemporaryContexts.TryCreateOptions(services, scope, contextType)
+                ?? scope.GetService(typeof(DbContextOptions<>).MakeGenericType(contextType));
+            return options is DbContextOptions found ? DatabaseIdentity.From(found) : DatabaseIdentity.Unknown;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -11,8 +11,14 @@ internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecyc
     private readonly CancellationTokenSource _stopping = new();
     private Task _tableCheck = Task.CompletedTask;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    // Runs before the web server and the workers start, and therefore possibly before the database is migrated. It sends no SQL.
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        checks.ValidateAutomaticFencesEarly();
+        return Task.CompletedTask;
+    }
 
+    // Also covers a context that depends on a previous hosted service, and a host that doesn't call StartingAsync.
     public Task StartAsync(CancellationToken cancellationToken)
     {
         checks.CheckAutomaticFences();

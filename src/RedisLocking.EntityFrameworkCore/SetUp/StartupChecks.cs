@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.EntityFrameworkCore.Configuration;
@@ -20,10 +22,19 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
 {
     private readonly ILogger _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger(FencingLog.Category);
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
+    private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo> _validatedEarly = [];
     private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
 
     /// <summary>Gets the registrations with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, which fence requests without <c>[Fenced]</c>.</summary>
     private IEnumerable<FencingRegistration> AutomaticFences => registrations.Where(registration => registration.Options.GuardOwnTransactions);
+
+    /// <summary>Runs the checks of <see cref="CheckAutomaticFences"/> that can fail the startup. Skips a context that can't be created yet.</summary>
+    /// <exception cref="FencingSetUpException">A context can't be fenced.</exception>
+    public void ValidateAutomaticFencesEarly()
+    {
+        foreach (var registration in AutomaticFences.Where(registration => !registration.IsInTest(services)))
+            ValidateEarly(registration);
+    }
 
     /// <summary>Checks the contexts that have <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</summary>
     /// <exception cref="FencingSetUpException">A context can't be fenced.</exception>
@@ -46,10 +57,14 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     /// <exception cref="FencingSetUpException">The context can't be fenced.</exception>
     public void CheckFencedHandler(FencingRegistration registration)
     {
-        if (Inspect(registration) is not { } context)
+        // A handler can be checked before the hosted services have configured its context, so leave the inspection to CheckAutomaticFences if that runs.
+        var isInTest = registration.IsInTest(services);
+        var isInspectedByHost = !isInTest && registration.Options.GuardOwnTransactions && services.GetService<IHostEnvironment>() is not null;
+        var context = isInspectedByHost ? ValidateEarly(registration) : Inspect(registration);
+        if (context is null)
             return;
 
-        if (!registration.IsInTest(services))
+        if (!isInTest && !isInspectedByHost)
             ReportUnfencedContexts(context);
 
         var isTransient = TryInScope(registration.IsTransient, fallback: false);
@@ -105,6 +120,22 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         }
     }
 
+    // A failure to create the context is also cached, because it might be a slow timeout that every [Fenced] handler would repeat.
+    private FencedContextInfo ValidateEarly(FencingRegistration registration) => _validatedEarly.GetOrAdd(registration, _ =>
+    {
+        var withoutDetails = new FencedContextInfo(registration, registration.ContextType);
+        return TryWithTemporaryContext(registration, context => Validate(registration, context), fallback: withoutDetails);
+    });
+
+    /// <exception cref="FencingSetUpException">The provider isn't supported, the options weren't applied, or the model has no valid fence tables.</exception>
+    private static FencedContextInfo Validate(FencingRegistration registration, DbContext context)
+    {
+        var provider = DatabaseProvider.Get(context.Database.ProviderName);
+        _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions);
+        var tables = LockingTables.Get(context);
+        return new FencedContextInfo(registration, context.GetType()) { Dialect = provider.Dialect, FenceTable = tables.FenceTable.Identity };
+    }
+
     /// <summary>Validates and describes the context of a registration once. Returns null if the context runs without its fence in a test.</summary>
     private FencedContextInfo? Inspect(FencingRegistration registration) => _inspected.GetOrAdd(registration, _ =>
     {
@@ -114,25 +145,23 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
 
     private FencedContextInfo? Inspect(FencingRegistration registration, IServiceProvider scope)
     {
-        var context = registration.GetContext(scope);
         if (registration.IsDisabledInTest(scope))
         {
             FencingLog.NotFencedInTest(_logger, registration.ContextType.Name);
             return null;
         }
 
-        var provider = DatabaseProvider.Get(context.Database.ProviderName);
-        _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions); // Throws if the options weren't applied.
-        var tables = LockingTables.Get(context);
+        // Check the automatic fence on the container's instance, because nothing else would detect that another container has replaced the registration.
+        // A singleton is the exception, because a worker might already be using it.
+        var isSingleton = registration.Services.FindDescriptor(registration.ContextType) is { Lifetime: ServiceLifetime.Singleton };
+        var needsRegisteredInstance = registration.Options.GuardOwnTransactions && !isSingleton;
+        using var temporary = needsRegisteredInstance ? null : TemporaryContexts.TryCreate(registration, scope);
+        var context = temporary ?? registration.GetContext(scope);
+        var info = Validate(registration, context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
             FencingLog.TransactionManagerReplaced(_logger, replaced.Name, context.GetType().Name);
 
-        return new FencedContextInfo(registration, context.GetType())
-        {
-            Dialect = provider.Dialect,
-            FenceTable = tables.FenceTable.Identity,
-            Database = DatabaseIdentity.From(context.GetService<IDbContextOptions>()),
-        };
+        return info with { Database = DatabaseIdentity.From(context.GetService<IDbContextOptions>()) };
     }
 
     private void ReportUnfencedContexts(FencedContextInfo fenced)
@@ -147,7 +176,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
             if (isFenced || IsSuppressed(type))
                 continue;
 
-            var database = TryInScope(scope => RegisteredContexts.FindDatabase(scope, type), DatabaseIdentity.Unknown);
+            var database = TryInScope(scope => RegisteredContexts.FindDatabase(fenced.Registration.Services, scope, type), DatabaseIdentity.Unknown);
             if (!database.MayBeSameAs(fenced.Database))
                 continue;
 
@@ -176,6 +205,17 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private bool IsSuppressed(Type context) => registrations.Any(registration => registration.Options.SuppressedContexts.Contains(context));
 
     private bool TryMarkReported(string finding, Type context) => _reported.TryAdd((finding, context), true);
+
+    private T TryWithTemporaryContext<T>(FencingRegistration registration, Func<DbContext, T> inspect, T fallback)
+    {
+        return TryInScope(InspectInScope, fallback);
+
+        T InspectInScope(IServiceProvider scope)
+        {
+            using var temporary = TemporaryContexts.TryCreate(registration, scope);
+            return inspect(temporary ?? registration.GetContext(scope));
+        }
+    }
 
     private T TryInScope<T>(Func<IServiceProvider, T> inspect, T fallback)
     {

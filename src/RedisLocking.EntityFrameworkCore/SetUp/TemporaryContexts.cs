@@ -1,0 +1,40 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.EntityFrameworkCore.Configuration;
+
+namespace RedisLocking.EntityFrameworkCore.SetUp;
+
+/// <summary>Creates contexts and options for the startup checks without storing them in the container.</summary>
+/// <remarks>
+/// The options of a pool or a factory are a singleton. If a check resolved them before the hosted services have started, they would permanently lack the
+/// settings that such a service provides, such as a connection string.
+/// </remarks>
+internal static class TemporaryContexts
+{
+    /// <summary>Builds a copy of the singleton options that EF Core has registered. Returns null for any other registration.</summary>
+    public static object? TryCreateOptions(IServiceCollection services, IServiceProvider scope, Type contextType)
+    {
+        var descriptor = services.FindDescriptor(typeof(DbContextOptions<>).MakeGenericType(contextType));
+        return descriptor is { Lifetime: ServiceLifetime.Singleton } && descriptor.HasEFCoreFactory() ? descriptor.ImplementationFactory!(scope) : null;
+    }
+
+    /// <summary>Creates a context with a copy of its singleton options. Returns null if the context must be resolved from the scope instead.</summary>
+    public static DbContext? TryCreate(FencingRegistration registration, IServiceProvider scope)
+    {
+        // An application's factory method might initialize the context in a way that affects its model.
+        var type = registration.ContextType;
+        var descriptor = registration.Services.FindDescriptor(type);
+        var isCreatedByConstructor = descriptor is not null && (descriptor.ImplementationType == type || descriptor.HasEFCoreFactory());
+        if (!isCreatedByConstructor || TryCreateOptions(registration.Services, scope, type) is not { } options)
+            return null;
+
+        try
+        {
+            return (DbContext)ActivatorUtilities.CreateInstance(scope, type, options);
+        }
+        catch (InvalidOperationException)
+        {
+            return null; // No constructor accepts the options.
+        }
+    }
+}
