@@ -1,5 +1,5 @@
-using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -9,11 +9,11 @@ internal sealed class GuardedContextType
     public GuardedContextType(Type contextType, Type optionsType, IServiceCollection services)
     {
         Type = contextType;
-        if (FindRegistration(services, contextType) is not { Lifetime: ServiceLifetime.Scoped } registration)
+        if (services.FindDescriptor(contextType) is not { Lifetime: ServiceLifetime.Scoped } registration)
             return;
 
         IsScoped = true;
-        HasScopedOptions = FindRegistration(services, optionsType)?.Lifetime == ServiceLifetime.Scoped;
+        HasScopedOptions = services.FindDescriptor(optionsType)?.Lifetime == ServiceLifetime.Scoped;
         IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, optionsType);
     }
 
@@ -33,9 +33,6 @@ internal sealed class GuardedContextType
     /// </summary>
     public bool IsIndependentOfScope { get; }
 
-    private static ServiceDescriptor? FindRegistration(IServiceCollection services, Type serviceType) =>
-        services.LastOrDefault(descriptor => descriptor.ServiceType == serviceType && !descriptor.IsKeyedService);
-
     private static bool DependsOnlyOnOptions(ServiceDescriptor registration, Type optionsType)
     {
         if (registration.ImplementationType is { } implementationType)
@@ -45,6 +42,6 @@ internal sealed class GuardedContextType
         }
 
         // An application's factory can use any scoped service. Accept only the factory that EF Core itself registers for a pooled context.
-        return registration.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
+        return registration.HasEFCoreFactory();
     }
 }
