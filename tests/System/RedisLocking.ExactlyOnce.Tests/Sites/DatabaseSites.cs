@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ExactlyOnce.Tests.Sites;
 
-public sealed class PostgreSqlSite() : Site(Database.PostgreSql)
+public class PostgreSqlSite() : Site(Database.PostgreSql)
 {
     protected override async Task<string> StartDatabaseAsync()
     {
@@ -11,6 +11,15 @@ public sealed class PostgreSqlSite() : Site(Database.PostgreSql)
         DisposeAfterTests(server);
         return $"{server.ConnectionString};Database=shop";
     }
+}
+
+/// <summary>Runs the shop that has separate Application, Infrastructure and Web projects.</summary>
+public sealed class LayeredSite : PostgreSqlSite
+{
+    protected override string AssemblyPath => Path.Combine(AppContext.BaseDirectory, "LayeredShop.Web.dll");
+
+    protected override string[] GetSettings(string redis, string connectionString) =>
+        [$"--ConnectionStrings:Redis={redis}", $"--ConnectionStrings:Shop={connectionString}", "--RedisLocking:Ttl=00:00:01"];
 }
 
 public sealed class MySqlSite() : Site(Database.MySql)

@@ -13,9 +13,9 @@ internal sealed class ShopServer : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-shop-").FullName;
     private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), Timeout = MaxWait };
 
-    public ShopServer(IEnumerable<string> settings) => Process = ServerProcess.Start(
+    public ShopServer(string assemblyPath, IEnumerable<string> settings) => Process = ServerProcess.Start(
         _directory,
-        ["dotnet", typeof(User).Assembly.Location, $"--urls={_http.BaseAddress}", "--Logging:LogLevel:Default=Warning",
+        ["dotnet", assemblyPath, $"--urls={_http.BaseAddress}", "--Logging:LogLevel:Default=Warning",
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings]);
 
     public ServerProcess Process { get; }

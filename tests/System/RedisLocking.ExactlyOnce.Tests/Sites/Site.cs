@@ -14,11 +14,13 @@ public abstract class Site(Database database) : IAsyncLifetime
     /// <summary>Gets the instance that is never paused or killed.</summary>
     internal ShopServer Survivor { get; private set; } = null!;
 
+    protected virtual string AssemblyPath => typeof(User).Assembly.Location;
+
     public async ValueTask InitializeAsync()
     {
         _redis = DisposeAfterTests(await RedisServer.StartAsync());
         var connectionString = await StartDatabaseAsync();
-        _settings = [$"--Redis={_redis.Endpoint}", $"--Database={database}", $"--Connection={connectionString}"];
+        _settings = GetSettings($"{_redis.Endpoint}", connectionString);
         Survivor = await StartShopAsync();
     }
 
@@ -48,6 +50,9 @@ public abstract class Site(Database database) : IAsyncLifetime
     /// <summary>Starts the database, and returns its connection string.</summary>
     protected abstract Task<string> StartDatabaseAsync();
 
+    protected virtual string[] GetSettings(string redis, string connectionString) =>
+        [$"--Redis={redis}", $"--Database={database}", $"--Connection={connectionString}"];
+
     protected T DisposeAfterTests<T>(T server)
         where T : IAsyncDisposable
     {
@@ -57,7 +62,7 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     private async Task<ShopServer> StartShopAsync()
     {
-        var shop = DisposeAfterTests(new ShopServer(_settings));
+        var shop = DisposeAfterTests(new ShopServer(AssemblyPath, _settings));
         await shop.WaitUntilStartedAsync();
         return shop;
     }
