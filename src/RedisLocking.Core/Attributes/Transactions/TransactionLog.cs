@@ -16,7 +16,8 @@ internal static partial class TransactionLog
 
     [LoggerMessage(120, LogLevel.Warning,
         "{Request} failed to acquire its lock while {Transaction} still held the lock of a previous request. Unless the lock was merely busy, two "
-        + "transactions have deadlocked. Send such requests in a consistent order, or declare all locks on the enclosing request",
+        + "transactions have deadlocked. Send such requests in a consistent order, or declare all locks on the enclosing request "
+        + "and set ShareHeld on the nested ones",
         EventName = "WaitedWithKeptLock")]
     public static partial void AcquireFailedWhileHoldingPreviousLock(ILogger logger, string request, string transaction);
 }
