@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
@@ -109,6 +110,39 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         ReportCount.ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData(ServiceLifetime.Singleton, 0)]
+    [InlineData(ServiceLifetime.Scoped, 2)]
+    public async Task Table_check_and_cleanup_open_the_connection_unless_the_context_is_a_singleton(ServiceLifetime lifetime, int expectedOpenCount)
+    {
+        var openCount = 0;
+        var services = NewServices().AddFence<ShopDb>()
+            .AddDbContext<ShopDb>(options => Database.Configure(options.LogTo(_ => openCount++, [RelationalEventId.ConnectionOpened])), lifetime);
+
+        await CleanUpAsync(await CheckAsync(services));
+
+        openCount.ShouldBe(expectedOpenCount);
+    }
+
+#if NET10_0 // Version 10 of the PostgreSQL provider can't run on EF Core 11.
+    [Theory]
+    [InlineData("shop", 1)]
+    [InlineData("reports", 0)]
+    public void Unfenced_context_with_a_data_source_is_reported_only_for_the_same_database(string database, int expectedWarnings)
+    {
+        // No connection is opened. One data source is passed to the provider, and the other is resolved from the container.
+        using var shop = Npgsql.NpgsqlDataSource.Create("Host=127.0.0.1;Database=shop");
+        using var reports = Npgsql.NpgsqlDataSource.Create($"Host=127.0.0.1;Database={database}");
+        var services = NewServices().AddFence<ShopDb>().AddSingleton(shop)
+            .AddDbContext<ShopDb>(options => options.UseNpgsql().IgnoreManyProviders())
+            .AddDbContext<ReportDb>(options => options.UseNpgsql(reports).IgnoreManyProviders());
+
+        Build(services).GetRequiredService<StartupChecks>().CheckAutomaticFences();
+
+        Log.CountEvent(LogEventIds.UnfencedContext).ShouldBe(expectedWarnings);
+    }
+#endif
+
     [Fact]
     public async Task Fenced_handler_with_a_transient_context_is_reported_and_each_save_is_fenced()
     {
@@ -168,12 +202,12 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         return provider;
     }
 
-    private sealed class OtherTableDb(DbContextOptions<OtherTableDb> options) : DbContext(options)
+    internal sealed class OtherTableDb(DbContextOptions<OtherTableDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables(fenceTable: "other_fence");
     }
 
-    private sealed class ScaffoldedDb : DbContext
+    internal sealed class ScaffoldedDb : DbContext
     {
         public ScaffoldedDb()
         {
