@@ -3,9 +3,14 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 /// <summary>Defines the IDs of the log events that the tests check.</summary>
 internal static class LogEventIds
 {
+    public const int LockReleasedBeforeCommit = 100;
+    public const int InnerCommit = 101;
+    public const int WritesDiscarded = 102;
+    public const int RawSqlOutsideTransaction = 103;
     public const int LoadedBeforeLock = 104;
     public const int UnguardedSql = 105;
     public const int WriteUnderSharedLock = 106;
+    public const int ManagerReplaced = 107;
     public const int SecondCommit = 109;
     public const int ReadWithoutToken = 110;
     public const int ConnectionOpened = 111;
@@ -21,5 +26,7 @@ internal static class LogEventIds
     public const int ConstructorWithoutOptions = 125;
     public const int TransientContext = 126;
     public const int MissingFenceTable = 127;
+    public const int CleanupNeedsRequest = 128;
     public const int TokenNotRecordedOnAcquire = 129;
+    public const int CleanupSkippedForSingleton = 135;
 }

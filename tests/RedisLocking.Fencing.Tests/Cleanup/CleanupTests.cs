@@ -79,6 +79,13 @@ public sealed class CleanupTests
         using var host = BuildHost(services => (hasFence ? services.AddSingleton(new SqlFence()) : services).AddSqlCleanup());
 
         (await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync())).Message.ShouldContain("DbDataSource");
+
+        // Each registration that the message recommends lets the application start.
+        await using var database = await TestDatabase.CreateAsync(new SqliteDriver());
+        using var corrected = BuildHost(services =>
+            (hasFence ? services.AddSingleton(database.Fence).AddSingleton(database.Source) : services.AddSingleton(database.ResponseStore)).AddSqlCleanup());
+        await Should.NotThrowAsync(() => corrected.StartAsync());
+        await corrected.StopAsync();
     }
 
     [Fact]

@@ -40,8 +40,13 @@ public sealed class SetUpTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Startup_fails_without_a_registered_database() =>
+    public async Task Startup_fails_until_a_database_is_registered_or_specified()
+    {
         (await StartAsync(database: null).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("found no IMongoDatabase");
+
+        await StartAsync(database: null, services => services.AddSingleton(mongo.NewDatabase())).ShouldNotThrowAsync();
+        await StartAsync(mongo.NewDatabase()).ShouldNotThrowAsync();
+    }
 
     [Fact]
     public async Task Startup_fails_on_a_server_without_transactions()
@@ -72,10 +77,11 @@ public sealed class SetUpTests(MongoFixture mongo)
         (await shop.ReadTokensAsync()).ShouldBeEmpty();
     }
 
-    private static async Task StartAsync(IMongoDatabase? database)
+    private static async Task StartAsync(IMongoDatabase? database, Action<IServiceCollection>? register = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddMongoFencing(database is null ? null : _ => database);
+        register?.Invoke(builder.Services);
         using var host = builder.Build();
         await host.StartAsync();
         await host.StopAsync();
