@@ -15,26 +15,18 @@ internal static partial class RawSql
     /// <summary>
     /// Returns the strongest effect of the statements. For example, <c>SELECT 1; DELETE FROM orders</c> is a <see cref="SqlEffect.RawWrite"/>.
     /// </summary>
-    /// <remarks>
-    /// A write together with a statement that commits implicitly is <see cref="SqlEffect.Unguardable"/>. A statement that must run first, such as
-    /// <c>SET TRANSACTION</c>, is only a <see cref="SqlEffect.Setting"/> if the command contains nothing but settings and such statements.
-    /// </remarks>
     /// <param name="sql">One or more statements.</param>
     /// <param name="database">The database whose SQL dialect the statements use.</param>
     public static SqlEffect GetEffect(string sql, SqlDatabase database)
     {
+        if (database == SqlDatabase.SqlServer)
+            return TransactSql.GetEffect(sql);
+
         // Remove literals and comments first, because they can contain keywords and semicolons.
         var code = LiteralOrComment.Replace(sql, " ");
         var statements = code.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var effects = Array.ConvertAll(statements, statement => GetStatementEffect(statement, database));
-
-        // Maintenance statements, and schema changes on MySQL, commit or can't run in a transaction. A write in the same command therefore can't be guarded.
-        var commitsImplicitly = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
-        if (commitsImplicitly && effects.Contains(SqlEffect.RawWrite))
-            return SqlEffect.Unguardable;
-
-        var accessesNoRows = Array.TrueForAll(effects, effect => effect is SqlEffect.MustRunFirst or SqlEffect.Setting);
-        return accessesNoRows ? SqlEffect.Setting : effects.Max();
+        return BatchEffect.Combine(effects, schemaChangesCommit: database == SqlDatabase.MySql);
     }
 
     // Matches string literals, quoted identifiers, comments, and PostgreSQL's dollar-quoted bodies.
@@ -45,38 +37,27 @@ internal static partial class RawSql
     [GeneratedRegex(@"^[\s(]*(?<first>\w*)\s*(?<second>\w*)", Options, Timeout.Infinite)]
     private static partial Regex FirstWords { get; }
 
-    // Matches anywhere in the statement, because SQL Server needs no semicolon between statements, and a query can contain a part that writes. The lookbehind
-    // excludes FOR UPDATE and FOR NO KEY UPDATE, which only lock rows.
+    // Matches anywhere in the statement, because a query can contain a part that writes. The lookbehind excludes FOR UPDATE and FOR NO KEY UPDATE, which only
+    // lock rows.
     [GeneratedRegex(@"\b(INSERT|(?<!FOR\s+(NO\s+KEY\s+)?)UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
     private static partial Regex WriteKeyword { get; }
-
-    // On SQL Server, BEGIN and END also delimit a block, so only these forms control a transaction.
-    [GeneratedRegex(@"\b(BEGIN\s+(DISTRIBUTED\s+)?TRAN(SACTION)?|COMMIT|ROLLBACK)\b", Options, Timeout.Infinite)]
-    private static partial Regex SqlServerTransactionControl { get; }
-
-    [GeneratedRegex(@"\bEXEC(UTE)?\b", Options, Timeout.Infinite)]
-    private static partial Regex SqlServerProcedureCall { get; }
 
     private static SqlEffect GetStatementEffect(string statement, SqlDatabase database)
     {
         var words = FirstWords.Match(statement.ToUpperInvariant()).Groups;
         var isPostgreSql = database == SqlDatabase.PostgreSql;
-        var isSqlServer = database == SqlDatabase.SqlServer;
         var functionsCanWrite = isPostgreSql || database == SqlDatabase.MySql;
 
         // The first matching rule applies, so the order matters. For example, "WITH old AS (DELETE ...) SELECT ..." is a write.
         return (words["first"].Value, words["second"].Value) switch
         {
             ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,
-            _ when isSqlServer && SqlServerTransactionControl.IsMatch(statement) => SqlEffect.Unguardable,
-            _ when isSqlServer && SqlServerProcedureCall.IsMatch(statement) => SqlEffect.Standalone,
             ("CALL", _) when isPostgreSql => SqlEffect.Standalone,
             ("LOCK", _) when isPostgreSql => SqlEffect.MustRunFirst,
-            ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.MustRunFirst,
+            ("PRAGMA", _) or ("SET", "TRANSACTION") => SqlEffect.MustRunFirst,
             ("ROLLBACK", "TO") => SqlEffect.PartialRollback,
-            ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) when !isSqlServer => SqlEffect.Unguardable,
-            ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP" or "RESTORE" or "DBCC", _) =>
-                SqlEffect.Maintenance,
+            ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) => SqlEffect.Unguardable,
+            ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP", _) => SqlEffect.Maintenance,
             _ when WriteKeyword.IsMatch(statement) => SqlEffect.RawWrite,
             ("SET" or "RESET" or "SHOW" or "USE" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE", _) => SqlEffect.Setting,
             ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => functionsCanWrite ? SqlEffect.RawQuery : SqlEffect.Read,
