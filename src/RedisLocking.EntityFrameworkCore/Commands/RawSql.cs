@@ -58,6 +58,9 @@ internal static partial class RawSql
             ("ROLLBACK", "TO") => SqlEffect.PartialRollback,
             ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) => SqlEffect.Unguardable,
             ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP", _) => SqlEffect.Maintenance,
+
+            // NOTIFY changes no rows, so it's treated like the equivalent SELECT pg_notify(...).
+            ("NOTIFY", _) => SqlEffect.RawQuery,
             _ when WriteKeyword.IsMatch(statement) => SqlEffect.RawWrite,
             ("SET" or "RESET" or "SHOW" or "USE" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE", _) => SqlEffect.Setting,
             ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => functionsCanWrite ? SqlEffect.RawQuery : SqlEffect.Read,
