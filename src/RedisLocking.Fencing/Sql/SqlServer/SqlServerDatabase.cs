@@ -15,6 +15,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     private const string UnknownColumn = "207";
     private const string UnknownTable = "208";
     private const string Deadlock = "1205";
+    private const string LockTimeout = "1222";
     private const string UserError = "50000";
 
     // sp_getapplock reports a deadlock by returning -3. THROW can't raise the deadlock error 1205, so LockKey raises error 50000. This message distinguishes
@@ -52,6 +53,11 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string UpdateMatchingRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
 
+    public override string LockMatchingRowNoWait => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK, NOWAIT) WHERE {MatchesLease}";
+
+    public override string UpdateMatchingRowNoWait =>
+        $"UPDATE {{table}} WITH (NOWAIT) SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRowNoWait}";
+
     public override string FindNewerRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {HasNewerToken}";
 
     public override string? AbortStatement => null;
@@ -81,6 +87,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override bool IsConflict(DbException failure) =>
         GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is UserError && failure.Message.Contains(KeyDeadlockMessage, StringComparison.Ordinal));
+
+    public override bool IsRowLocked(DbException failure) => GetErrorNumber(failure) is LockTimeout;
 
     // Without a size, SqlClient declares the length of the value, and SQL Server compiles a plan for each length. A size that is too small truncates the
     // value.
