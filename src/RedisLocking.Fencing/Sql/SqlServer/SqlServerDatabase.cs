@@ -113,11 +113,11 @@ internal sealed class SqlServerDatabase : SqlDatabase
         return start.TrimEnd('\\') + DigestSeparator + digest;
     }
 
-    // A parameterized command runs as a procedure, so these settings apply only to that command. The isolation level is set because a pooled connection
-    // retains the level of its previous user. The first statement raises the error for a missing table before the transaction begins, because XACT_ABORT
-    // doesn't roll back after that error.
+    // A parameterized command runs as a procedure, so these settings apply only to that command. With IMPLICIT_TRANSACTIONS, BEGIN TRANSACTION would begin
+    // two nested transactions, and COMMIT would commit nothing. The isolation level is set because a pooled connection retains the level of its previous
+    // user. The DELETE raises the error for a missing table before the transaction begins, because XACT_ABORT doesn't roll back after that error.
     public override string WithAutocommit(string statements) =>
-        "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
+        "SET IMPLICIT_TRANSACTIONS OFF; IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
     // SQL Server can't leave a transaction in a failed state after its batch completes, and SqlClient autocommits the commands of a completed transaction.
