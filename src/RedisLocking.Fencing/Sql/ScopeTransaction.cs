@@ -72,7 +72,7 @@ internal sealed class ScopeTransaction : FencedTransaction
             return;
         if (_transaction.Equals(System.Transactions.Transaction.Current))
         {
-            Connection.Close();
+            ConnectionBlock.BlockOrClose(Connection);
             throw new TransactionAbortedException(
                 "Cannot reopen the connection because a fencing check has failed in this TransactionScope. Dispose the scope.");
         }

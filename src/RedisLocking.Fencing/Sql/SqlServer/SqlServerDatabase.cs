@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -32,9 +31,6 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     // Separates the start of a long name from its hash.
     private const string DigestSeparator = "\\#";
-
-    // Keeps the blocking transactions of AbortAsync alive, because SqlClient rolls back a transaction that is garbage collected.
-    private static readonly ConditionalWeakTable<DbConnection, DbTransaction> BlockingTransactions = [];
 
     public override string Name => nameof(SqlFenceDialect.SqlServer);
 
@@ -120,14 +116,10 @@ internal sealed class SqlServerDatabase : SqlDatabase
         "SET IMPLICIT_TRANSACTIONS OFF; IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
-    // SQL Server can't leave a transaction in a failed state after its batch completes, and SqlClient autocommits the commands of a completed transaction.
-    // However, SqlClient rejects those commands while the connection has another transaction. This method therefore rolls back and then begins a new
-    // transaction, which remains open until the connection is closed.
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
-        var blocker = await transaction.Connection.BeginTransactionAsync(CancellationToken.None).ConfigureAwait(false);
-        BlockingTransactions.AddOrUpdate(transaction.Connection, blocker);
+        ConnectionBlock.Add(transaction);
     }
 
     public override string SelectBatch(string key, string condition) =>
