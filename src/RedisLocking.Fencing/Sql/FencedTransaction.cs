@@ -8,6 +8,9 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     /// <summary>Gets whether the transaction is still open, as far as its driver knows.</summary>
     public abstract bool IsOpen { get; }
 
+    /// <summary>Gets whether the transaction is open and was begun at the <c>SERIALIZABLE</c> isolation level.</summary>
+    public abstract bool IsSerializable { get; }
+
     /// <summary>Runs an operation in the transaction. If it fails for any reason, the transaction is aborted, so that it can't commit anything.</summary>
     /// <returns>An object that, when it's disposed, removes the limit on how long the transaction can be idle.</returns>
     public async Task<IAsyncDisposable> RunOrAbortAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> operation, CancellationToken cancellationToken)

@@ -14,6 +14,8 @@ internal sealed class LocalTransaction : FencedTransaction
     // Compare the connection too, because Npgsql reuses the transaction object for the next user of the physical connection.
     public override bool IsOpen => Find(_transaction)?.Connection == Connection;
 
+    public override bool IsSerializable => IsOpen && _transaction.IsolationLevel == IsolationLevel.Serializable;
+
     /// <summary>
     /// Returns a wrapper for the transaction, or null if it has completed. Drivers would autocommit the statements of a completed transaction.
     /// </summary>

@@ -14,6 +14,8 @@ internal sealed class ScopeTransaction : FencedTransaction
 
     public override bool IsOpen => GetStatus(_transaction) == TransactionStatus.Active;
 
+    public override bool IsSerializable => IsOpen && _transaction.IsolationLevel == System.Transactions.IsolationLevel.Serializable;
+
     /// <summary>Returns the status of the transaction, or null if its scope is disposed.</summary>
     public static TransactionStatus? GetStatus(Transaction transaction)
     {

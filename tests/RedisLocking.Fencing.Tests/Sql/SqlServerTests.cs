@@ -21,6 +21,7 @@ public sealed class SqlServerTests
         string[] statements =
         [
             Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.UpdateMatchingRow,
+            Database.FindNewerRow, Database.LockNewerRow,
             Database.InTransaction(Database.Responses.Store),
             Database.WithAutocommit(Database.Responses.Begin),
             Database.WithAutocommit(Database.Responses.Store),

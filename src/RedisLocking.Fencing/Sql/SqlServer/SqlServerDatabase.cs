@@ -116,6 +116,15 @@ internal sealed class SqlServerDatabase : SqlDatabase
         "SET IMPLICIT_TRANSACTIONS OFF; IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
+    // At SERIALIZABLE, searching for a missing row locks a key range, which blocks the first use of other lock names. The guard doesn't need that lock,
+    // because LockKey protects the missing row. The lower level applies only to this parameterized command, and its row locks are still held until the
+    // transaction ends. A table hint would also apply at SNAPSHOT, where the update must fail if the snapshot is outdated.
+    public override Task<FenceEntry?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
+    {
+        var statements = transaction.IsSerializable ? $"SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;\n{Guard}" : Guard;
+        return transaction.GuardEachAsync(statements, table, entries, cancellationToken);
+    }
+
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
