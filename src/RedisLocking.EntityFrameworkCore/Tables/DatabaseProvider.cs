@@ -52,7 +52,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
             LeaseIdCollation = "Latin1_General_100_BIN2",
         })
     {
-        TransactionProbe = "SAVE TRANSACTION fenced_probe",
+        // A savepoint can't be the probe, because a distributed transaction doesn't support it.
+        TransactionProbe = "IF @@TRANCOUNT = 0 THROW 50000, N'The connection has no transaction.', 1",
         ReleasesSavepoints = false,
         SnapshotLevels = [IsolationLevel.Snapshot],
     };
