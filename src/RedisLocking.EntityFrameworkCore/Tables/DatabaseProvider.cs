@@ -54,6 +54,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     {
         // A savepoint can't be the probe, because a distributed transaction doesn't support it.
         TransactionProbe = "IF @@TRANCOUNT = 0 THROW 50000, N'The connection has no transaction.', 1",
+        AllowsCommandsWhileOpening = false,
         ReleasesSavepoints = false,
         SnapshotLevels = [IsolationLevel.Snapshot],
     };
@@ -112,6 +113,12 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>Gets whether a transaction that writes blocks all other writers of the database.</summary>
     public bool HasOneWriter { get; init; }
+
+    /// <summary>
+    /// Gets whether a command can wait in the <c>StateChange</c> event of an opening connection. SqlClient can raise that event while it holds a process-wide
+    /// monitor, so the wait would block other connections from opening.
+    /// </summary>
+    public bool AllowsCommandsWhileOpening { get; init; } = true;
 
     /// <summary>Gets whether the driver enlists its connections in a <c>TransactionScope</c>.</summary>
     public bool JoinsScopes { get; init; } = true;

@@ -28,5 +28,8 @@ internal static class LogEventIds
     public const int MissingFenceTable = 127;
     public const int CleanupNeedsRequest = 128;
     public const int TokenNotRecordedOnAcquire = 129;
+    public const int FencedWithoutReadCommittedSnapshot = 130;
+    public const int FencedWithMultipleActiveResultSets = 131;
+    public const int ConnectionOpenedBeforeToken = 132;
     public const int CleanupSkippedForSingleton = 135;
 }
