@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -268,6 +269,13 @@ internal sealed partial class ContextFence(
             return Task.CompletedTask;
         if (OpenTracker.IsOpeningThroughEF)
             return RecordBeforeTransactionAsync(cancellationToken);
+
+        if (!_checker.Rows.Provider.AllowsCommandsWhileOpening)
+        {
+            var unrecorded = locks.Find(held => !_checker.Rows.GetLeaseState(held).IsRecorded);
+            unrecorded?.Request.WarnOnce(SqlServerLog.ConnectionOpenedBeforeToken, Context.GetType().Name);
+            return Task.CompletedTask;
+        }
 
         // The caller is the driver's StateChange event, which is synchronous.
         var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };

@@ -10,6 +10,9 @@ internal static class Allowances
         // An entity from before the lock, or a read without a recorded token, doesn't stop a previous holder. The write is still checked.
         LogEventIds.LoadedBeforeLock or LogEventIds.ReadWithoutToken => visit == VisitKind.EarlierHolder,
 
+        // On SQL Server, opening the connection without EF Core doesn't record the token.
+        LogEventIds.ConnectionOpenedBeforeToken => visit == VisitKind.EarlierHolder,
+
         // SQL that contains its own commit is only checked beforehand.
         LogEventIds.UnguardedSql => visit is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss,
 
