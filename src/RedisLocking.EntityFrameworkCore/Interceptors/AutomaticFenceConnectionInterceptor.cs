@@ -6,7 +6,6 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
-using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
@@ -14,13 +13,10 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 /// <remarks>
 /// The <em>automatic fence</em> of <c>GuardOwnTransactions</c> <em>records</em> a lock's fencing token by writing it to the lock's row in the fence table,
 /// so that previous lock holders can no longer commit. If the application opens the connection, the tokens are recorded then, because it can read without
-/// EF Core.
+/// EF Core. On SQL Server, that is possible only if it opens the connection through EF Core.
 /// </remarks>
 internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
 {
-    // The default command timeout of SqlClient.
-    private const int DefaultTimeoutSeconds = 30;
-
     // Libraries such as Dapper open the connection without EF Core, which can only be detected through the StateChange event. The context owns the
     // connection, so the event handler doesn't need to be removed.
     public DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
@@ -116,7 +112,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             // If EF Core is opening the connection, ConnectionOpened is called next and does this work.
             var state = FindState(context, connection);
             if (state is { Fence.OpenTracker.IsOpeningThroughEF: false })
-                AfterOpenByApplication(state);
+                AfterOpenAsync(state, CancellationToken.None).GetAwaiter().GetResult();
         }
         else if (newState == ConnectionState.Closed)
         {
@@ -160,22 +156,6 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         {
             openTracker.IsOpeningThroughEF = false;
         }
-    }
-
-    // Runs inside the driver's Open call. If a command breaks the connection here, SqlClient closes the connection and waits for that Open call to return,
-    // which is a deadlock. In a locked request on SQL Server, AfterOpenAsync therefore runs on another thread, so that this thread can stop waiting after a
-    // timeout.
-    private static void AfterOpenByApplication(ContextState state)
-    {
-        var commandSeconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;
-
-        // Allow more time than the command timeout, so that a slow command fails with the driver's own exception. Zero means no timeout.
-        var timeout = commandSeconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2 * commandSeconds);
-        var mayHang = RunningRequest.Innermost is not null && SqlDatabase.Find(state.Connection.DbConnection) == SqlDatabase.SqlServer;
-        var opened = mayHang
-            ? Task.Run(() => AfterOpenAsync(state, CancellationToken.None))
-            : AfterOpenAsync(state, CancellationToken.None);
-        opened.WaitAsync(timeout, TimeProvider.System).GetAwaiter().GetResult();
     }
 
     private static void AfterClose(DbContext? context)
