@@ -116,6 +116,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         try
         {
             Inner.Dispose();
+            UnblockConnection();
         }
         finally
         {
@@ -131,6 +132,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         try
         {
             await Inner.DisposeAsync().ConfigureAwait(false);
+            UnblockConnection();
         }
         finally
         {
@@ -153,6 +155,15 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         // object. Dispose it, so that EF Core creates a new one.
         if (isLost)
             await connection.DisposeAsync().ConfigureAwait(false);
+    }
+
+    // After a rejection, a SQL Server connection must remain blocked while the transaction's owner or a [Fenced] handler might still use the transaction.
+    private void UnblockConnection()
+    {
+        var transaction = Inner.GetDbTransaction();
+        var isOwner = Owners.TryGetValue(transaction, out var reference) && reference.TryGetTarget(out var owner) && owner == this;
+        if (isOwner && Watch is not { HasHandler: true })
+            ConnectionBlock.Remove(transaction);
     }
 
     /// <summary>Fails the transaction and throws if it belongs to a <c>[Fenced]</c> handler of another context, which this context has only joined.</summary>

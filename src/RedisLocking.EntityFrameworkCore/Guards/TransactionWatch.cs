@@ -267,8 +267,8 @@ internal sealed class TransactionWatch
         }
         else if (change.CurrentState == ConnectionState.Open && HasFailed)
         {
-            // Close a connection that is reopened after a failure. That also stops Dapper and contexts without the interceptors.
-            Connection.Close();
+            // Disable a connection that is reopened after a failure. That also stops Dapper and contexts without the interceptors.
+            ConnectionBlock.BlockOrClose(Connection);
         }
     }
 }

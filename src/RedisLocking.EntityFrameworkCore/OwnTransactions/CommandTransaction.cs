@@ -92,6 +92,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         try
         {
             await local.DisposeAsync().ConfigureAwait(false);
+            ConnectionBlock.Remove(local);
         }
         catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
         {

@@ -1,5 +1,6 @@
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
@@ -66,7 +67,14 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>
-    public void OnSaveFailed() => _hiddenTransactionOfSave?.HasFailedSave = true;
+    public void OnSaveFailed()
+    {
+        _hiddenTransactionOfSave?.HasFailedSave = true;
+
+        // If EF Core began a transaction for the save, it has disposed that transaction by now.
+        if (connection.CurrentTransaction is null && _transaction is { Rejection: not null, DriverTransaction: { } rejected })
+            ConnectionBlock.Remove(rejected);
+    }
 
     /// <summary>Logs a warning if the application has opened the connection directly, because the fence can't see the commands that it sends.</summary>
     /// <remarks>This isn't done when the connection opens, because only the next command shows whether a migration has opened it.</remarks>
