@@ -117,7 +117,8 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
         _ when IsConcurrentUpdate(failure) =>
             "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
         _ when IsTimeout(failure) =>
-            "It probably waited for the transaction of a previous holder. Set IdleLimit to terminate such transactions. On SQLite, it waits for any writer",
+            "It probably waited for the transaction of a previous holder. On PostgreSQL and MySQL, set IdleLimit to terminate such transactions. "
+            + "On SQL Server, end the blocking session. On SQLite, it waits for any writer",
         _ => null,
     };
 
