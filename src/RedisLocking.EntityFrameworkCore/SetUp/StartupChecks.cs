@@ -24,6 +24,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo> _validatedEarly = [];
     private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
+    private readonly ConcurrentDictionary<FencingRegistration, bool> _usedByFencedHandlers = [];
 
     /// <summary>Gets the registrations with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, which fence requests without <c>[Fenced]</c>.</summary>
     private IEnumerable<FencingRegistration> AutomaticFences => registrations.Where(registration => registration.Options.GuardOwnTransactions);
@@ -57,6 +58,8 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     /// <exception cref="FencingSetUpException">The context can't be fenced.</exception>
     public void CheckFencedHandler(FencingRegistration registration)
     {
+        _usedByFencedHandlers[registration] = true;
+
         // A handler can be checked before the hosted services have configured its context, so leave the inspection to CheckAutomaticFences if that runs.
         var isInTest = registration.IsInTest(services);
         var isInspectedByHost = !isInTest && registration.Options.GuardOwnTransactions && services.GetService<IHostEnvironment>() is not null;
@@ -114,9 +117,15 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
                 return;
 
             var tables = LockingTables.Get(context);
+            var checksSqlServer = tables.Provider.Dialect == SqlFenceDialect.SqlServer && _usedByFencedHandlers.ContainsKey(registration);
+            if (checksSqlServer)
+                SqlServerChecks.CheckConnectionString(_logger, context);
+
             var error = await tables.FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken).ConfigureAwait(false);
             if (error is not null)
                 FencingLog.MissingFenceTable(_logger, context.GetType().Name, error);
+            if (checksSqlServer)
+                await SqlServerChecks.CheckDatabaseAsync(_logger, context, cancellationToken).ConfigureAwait(false);
         }
     }
 
