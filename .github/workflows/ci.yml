@@ -164,6 +164,11 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        mars: ["false", "true"]
+        read-committed-snapshot: ["ON", "OFF"]
     services:
       sqlserver:
         image: mcr.microsoft.com/mssql/server:2022-latest
@@ -188,4 +193,6 @@ jobs:
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" tests/run.sh install sqlserver
       - run: tests/run.sh databases sqlserver
         env:
-          SQLSERVER_CONNECTION_STRING: Server=127.0.0.1,1433;User ID=sa;Password=Only-for-tests-1;TrustServerCertificate=true
+          SQLSERVER_CONNECTION_STRING: >-
+            Server=127.0.0.1,1433;User ID=sa;Password=Only-for-tests-1;TrustServerCertificate=true;MultipleActiveResultSets=${{ matrix.mars }}
+          SQLSERVER_READ_COMMITTED_SNAPSHOT: ${{ matrix.read-committed-snapshot }}

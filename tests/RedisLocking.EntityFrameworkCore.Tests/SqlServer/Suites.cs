@@ -1,12 +1,19 @@
 using RedisLocking.EntityFrameworkCore.Tests.Contracts;
 using RedisLocking.EntityFrameworkCore.Tests.Oracle;
 using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerResponseStoreTests(Databases databases) : DbContextResponseStoreContract(databases, Provider.SqlServer);
+public sealed class SqlServerResponseStoreTests : DbContextResponseStoreContract
+{
+    public SqlServerResponseStoreTests(Databases databases)
+        : base(databases, Provider.SqlServer) =>
+        SqlServerSettings.SkipIfReadsWait(
+            nameof(Response_is_committed_together_with_the_data));
+}
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -30,7 +37,15 @@ public sealed class SqlServerTwoModulesTests(Databases databases) : TwoModulesCo
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerHandlerTests(Databases databases) : HandlerContract(databases, Provider.SqlServer);
+public sealed class SqlServerHandlerTests : HandlerContract
+{
+    public SqlServerHandlerTests(Databases databases)
+        : base(databases, Provider.SqlServer) =>
+        SqlServerSettings.SkipIfReadsWait(
+            nameof(Every_kind_of_write_is_part_of_the_single_fenced_commit),
+            nameof(Second_context_can_read_but_not_write_inside_a_fenced_handler),
+            nameof(Second_context_can_join_the_fenced_transaction));
+}
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -42,7 +57,14 @@ public sealed class SqlServerLeaseLifetimeTests(Databases databases) : LeaseLife
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerApplicationTransactionTests(Databases databases) : ApplicationTransactionContract(databases, Provider.SqlServer);
+public sealed class SqlServerApplicationTransactionTests : ApplicationTransactionContract
+{
+    public SqlServerApplicationTransactionTests(Databases databases)
+        : base(databases, Provider.SqlServer) =>
+        SqlServerSettings.SkipIfReadsWait(
+            nameof(Commit_inside_a_fenced_handler_takes_effect_only_with_the_fenced_commit),
+            nameof(Outer_transaction_is_joined_and_commits_only_the_successful_handlers));
+}
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -58,7 +80,15 @@ public sealed class SqlServerServerLockedWriteTests(Databases databases) : Serve
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerOracleTests(Databases databases) : OracleTests(databases, Provider.SqlServer, defaultHandlers: 50);
+public sealed class SqlServerOracleTests : OracleTests
+{
+    public SqlServerOracleTests(Databases databases)
+        : base(databases, Provider.SqlServer, defaultHandlers: 50)
+    {
+        Assert.SkipUnless(SqlServerSettings.HasReadCommittedSnapshot, "The oracle reads rows that an open transaction has changed.");
+        Assert.SkipWhen(ProvidedSqlServer.HasMultipleActiveResultSets, "The oracle expects EF Core to roll back a failed save to its savepoint.");
+    }
+}
 
 [Trait("Category", "Databases")]
 [Tier.System]

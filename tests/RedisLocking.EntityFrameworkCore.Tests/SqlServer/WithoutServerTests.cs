@@ -1,6 +1,6 @@
 using System.Reflection;
-using Microsoft.SqlServer.TransactSql.ScriptDom;
 using RedisLocking.EntityFrameworkCore.Tests.Contracts;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
@@ -30,6 +30,8 @@ public sealed class WithoutServerTests
             ProvidedSqlServer.GetKillSessionSql(52),
             ProvidedSqlServer.GetDropDatabaseSql("shop"),
             $"COMMIT; {new TestDatabase(Provider.SqlServer, "").BeginTransactionSql}",
+            SqlServerSettings.GetConfigureSql("shop"),
+            SettingsTests.ReadIsolationLevel,
             HandlerContract.SqlServerRollback,
             TableContract.SqlServerCatalog,
             RollbackTests.WinDeadlocks,
@@ -38,10 +40,6 @@ public sealed class WithoutServerTests
         ];
 
         foreach (var batch in batches)
-        {
-            using var text = new StringReader(batch);
-            new TSql160Parser(initialQuotedIdentifiers: true).Parse(text, out var errors);
-            errors.Select(error => error.Message).ShouldBeEmpty(batch);
-        }
+            TransactSqlParser.Parse(batch).Batches.ShouldHaveSingleItem();
     }
 }

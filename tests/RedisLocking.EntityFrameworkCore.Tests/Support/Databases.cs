@@ -19,7 +19,7 @@ public sealed class Databases : IAsyncDisposable
 {
     private readonly Lazy<Task<PostgresServer>> _postgres = new(PostgresServer.StartAsync);
     private readonly Lazy<Task<MySqlServer>> _mySql = new(MySqlServer.StartAsync);
-    private readonly ProvidedSqlServer _sqlServer = new();
+    private readonly ProvidedSqlServer _sqlServer = new(SqlServerSettings.ConnectionString);
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
     private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _byTestClass = [];
 
@@ -56,6 +56,8 @@ public sealed class Databases : IAsyncDisposable
             var database = await NewAsync(provider);
             await using var db = create(database);
             await db.Database.EnsureCreatedAsync();
+            if (provider == Provider.SqlServer)
+                await _sqlServer.ConfigureAsync(db);
             return database;
         });
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Dapper;
 using Microsoft.Data.SqlClient;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
@@ -13,14 +14,14 @@ internal sealed class SqlClientDriver : Driver
 
     public override string AutoIncrementType => "bigint IDENTITY";
 
-    private static string Server => Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
+    private static string Server => SqlServerSettings.ConnectionString;
 
-    // With row versioning, as in Azure SQL and in databases that EF Core creates, a test can read while another transaction is open.
     public override async Task<string> CreateAsync(string name)
     {
-        Assert.SkipWhen(Server.Length == 0, "Set SQLSERVER_CONNECTION_STRING to run this on a SQL Server.");
+        Assert.SkipWhen(Server.Length == 0, SqlServerSettings.NoServerReason);
+        var configure = SqlServerSettings.GetConfigureSql(name); // Validates the settings before anything is created.
         await ExecuteAsync(Server, $"CREATE DATABASE {name}");
-        await ExecuteAsync(Server, $"ALTER DATABASE {name} SET READ_COMMITTED_SNAPSHOT ON");
+        await ExecuteAsync(Server, configure);
         return new SqlConnectionStringBuilder(Server) { InitialCatalog = name }.ConnectionString;
     }
 

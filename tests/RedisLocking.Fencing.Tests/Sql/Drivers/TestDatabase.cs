@@ -36,15 +36,17 @@ internal sealed class TestDatabase : IAsyncDisposable
         var name = $"t{Guid.NewGuid():N}";
         var connectionString = await driver.CreateAsync(name);
         var database = new TestDatabase(driver, name, connectionString);
-        await using var connection = await database.OpenAsync();
-        await connection.ExecuteAsync($"CREATE TABLE writes (seq {driver.AutoIncrementType} PRIMARY KEY, resource varchar(100), token bigint)");
-        if (withTables)
+        try
         {
-            await database.Fence.EnsureTableAsync(connection);
-            await connection.ExecuteAsync(database.ResponseStore.CreateTableScript);
+            await database.CreateTablesAsync(withTables);
+            return database;
         }
-
-        return database;
+        catch
+        {
+            // A server that the user provides outlives the tests.
+            await database.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Creates a database in which another holder has recorded token 2.</summary>
@@ -125,5 +127,16 @@ internal sealed class TestDatabase : IAsyncDisposable
         await using var closed = Source.CreateConnection();
         await Source.DisposeAsync();
         await _driver.RemoveAsync(closed, Name);
+    }
+
+    private async Task CreateTablesAsync(bool withLockingTables)
+    {
+        await using var connection = await OpenAsync();
+        await connection.ExecuteAsync($"CREATE TABLE writes (seq {_driver.AutoIncrementType} PRIMARY KEY, resource varchar(100), token bigint)");
+        if (withLockingTables)
+        {
+            await Fence.EnsureTableAsync(connection);
+            await connection.ExecuteAsync(ResponseStore.CreateTableScript);
+        }
     }
 }
