@@ -143,6 +143,21 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Invalid_fenced_requests_commit_after_the_recommended_changes()
+    {
+        _app.Handle<Writer, int>(_ => 0).Handle<Proceeding, int>(_ => 0);
+        _app.Services.Configure<LockPolicies>(policies => policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Reject }));
+        await _app.StartAsync();
+
+        // Fence has a mutex and one [Fenced] attribute on the request, which corrects the remaining errors.
+        await _app.Sender.Send(new Writer());
+        await _app.Sender.Send(new Proceeding());
+        await _app.Sender.Send(new Fence("c", () => Task.CompletedTask));
+
+        _app.GetDatabase().Steps.ShouldBe("begin, guard b, commit, begin, guard a, commit, begin, guard c, commit");
+    }
+
+    [Fact]
     public async Task Invalid_fenced_request_throws_on_first_use_without_a_host()
     {
         _app.Handle<Unlocked, int>(_ => 0).Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>());
@@ -175,6 +190,9 @@ public sealed class FencedRequestTests : IAsyncDisposable
 
     [Locked("a", Mode = LockMode.Read), Fenced]
     private sealed record Reader : IRequest<int>;
+
+    [Locked("b", Mode = LockMode.Write), Fenced]
+    private sealed record Writer : IRequest<int>;
 
     [Locked("a", Policy = "open"), Fenced]
     private sealed record Proceeding : IRequest<int>;

@@ -144,8 +144,14 @@ public sealed class AddRedisLocksSetupTests
     }
 
     [Fact]
-    public Task Startup_fails_if_a_request_refers_to_an_unknown_value_function() =>
-        (WithRequest with { Types = WithRequest.Types.Replace("{Id}", "{value:basket}", StringComparison.Ordinal) }).ShouldNotStartAsync("has no function");
+    public async Task Startup_fails_until_the_value_function_of_a_request_is_registered()
+    {
+        const string AddValue = """.Configure<LockingOptions>(options => options.AddValue("basket", context => "1"))""";
+        var shop = WithRequest with { Types = WithRequest.Types.Replace("{Id}", "{value:basket}", StringComparison.Ordinal) };
+
+        await shop.ShouldNotStartAsync("has no function");
+        await (shop with { Services = shop.Services + AddValue }).ShouldBeLockedAsync();
+    }
 
     [Fact]
     public Task Startup_fails_when_Inner_does_not_refer_to_a_request() =>

@@ -121,6 +121,18 @@ public sealed class MediatRTests
     }
 
     [Fact]
+    public async Task Idempotent_attribute_works_after_it_is_moved_from_the_request_to_its_endpoint()
+    {
+        var shop = CreateShop($".AddEndpointLocking(){AddMediatRWithLocks}", onRequest: "") with
+        {
+            Pipeline = """app.MapPost("/", [Idempotent] (ISender sender) => sender.Send(new Pay(1)));""",
+        };
+
+        (await shop.RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+        (await shop.GetWarningsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Redundant_attribute_on_Handle_does_not_affect_a_locked_request() =>
         (await CreateShop(AddMediatRWithLocks, onHandle: Locked).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
