@@ -40,7 +40,12 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
         }
 
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null)
+        {
             endpoint.AddFilter(HandlerStartFilter.Instance);
+            endpoint.AddFilter(BufferedUploadFeature.Filter);
+            AppliedRequestLimitFilter.AddTo(endpoint);
+        }
+
         if (FencedEndpoints.IsFenced(endpoint))
             endpoint.AddFilter(HandlerFailureFilter.Instance);
         return endpoint.With(run: null, new ArgumentCheckMetadata());

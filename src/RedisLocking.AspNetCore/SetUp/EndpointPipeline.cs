@@ -73,6 +73,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
                 services.GetService<ILogger<IdempotentEndpoints>>()?.FormReadBeforeRouting(idempotent.Tags.Route);
         }
 
+        BufferedUploadFeature.AttachIfUnbuffered(request);
         request.EnableBuffering();
     }
 

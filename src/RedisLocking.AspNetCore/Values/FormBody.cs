@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -56,7 +55,7 @@ internal static class FormBody
         }
     }
 
-    private static bool IsMultipart(HttpRequest request) => request.ContentType!.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase);
+    public static bool IsMultipart(HttpRequest request) => request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true;
 
     private static async Task ReadAndRewindAsync(HttpRequest request, CancellationToken cancellationToken)
     {
@@ -66,22 +65,7 @@ internal static class FormBody
         else
             request.EnableBuffering(bufferThreshold: int.MaxValue);
 
-        var body = request.Body;
-        var start = body.Position;
-
-        // Read the form from a non-seekable stream. Otherwise its files would share the position of the body, and a handler couldn't read two of them
-        // concurrently.
-        var forwardOnly = PipeReader.Create(body, new StreamPipeReaderOptions(leaveOpen: true)).AsStream(leaveOpen: false);
-        try
-        {
-            request.Body = forwardOnly;
-            await request.ReadFormAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            await forwardOnly.DisposeAsync().ConfigureAwait(false);
-            body.Position = start;
-            request.Body = body;
-        }
+        using var forwardOnly = new ForwardOnlyBody(request);
+        await request.ReadFormAsync(cancellationToken).ConfigureAwait(false);
     }
 }

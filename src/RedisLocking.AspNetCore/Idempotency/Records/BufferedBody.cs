@@ -39,6 +39,7 @@ internal sealed class BufferedBody
         if (request.ContentLength > maxBytes)
             throw BodyBytes.CreateTooLargeException(maxBytes);
 
+        BufferedUploadFeature.AttachIfUnbuffered(request);
         request.EnableBuffering(GetMemoryThreshold(request.ContentLength, maxBytes));
         return new BufferedBody(request.Body, maxBytes, request.HttpContext.RequestAborted);
     }
