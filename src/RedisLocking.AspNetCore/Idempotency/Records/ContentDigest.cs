@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -55,8 +52,7 @@ internal sealed class ContentDigest
     /// <summary>Returns the multipart boundary, or null if the body isn't multipart.</summary>
     public static string? FindBoundary(HttpRequest request)
     {
-        var isMultipart = request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true;
-        if (!isMultipart || !MediaTypeHeaderValue.TryParse(request.ContentType, out var type))
+        if (!FormBody.IsMultipart(request) || !MediaTypeHeaderValue.TryParse(request.ContentType, out var type))
             return null;
 
         return HeaderUtilities.RemoveQuotes(type.Boundary).ToString();
@@ -165,8 +161,7 @@ internal sealed class ContentDigest
         var hasByteOrderMark = body.Span.StartsWith(Encoding.UTF8.Preamble);
         try
         {
-            using var json = JsonDocument.Parse(hasByteOrderMark ? body[Encoding.UTF8.Preamble.Length..] : body);
-            AddJson(json.RootElement);
+            JsonDigest.Append(_hash, hasByteOrderMark ? body[Encoding.UTF8.Preamble.Length..] : body);
             return true;
         }
         catch (Exception failure) when (IsSyntaxError(failure))
@@ -175,69 +170,11 @@ internal sealed class ContentDigest
         }
     }
 
-    private void AddJson(JsonElement json)
-    {
-        switch (json.ValueKind)
-        {
-            case JsonValueKind.Object:
-                AddJsonObject(json);
-                break;
-            case JsonValueKind.Array:
-                Add('[', []);
-                foreach (var item in json.EnumerateArray())
-                    AddJson(item);
-                Add(']', []);
-                break;
-            case JsonValueKind.String:
-                AddJsonString(json);
-                break;
-            default:
-                Add('#', JsonMarshal.GetRawUtf8Value(json)); // Hash a number as written, because decimal distinguishes 1.0 from 1.
-                break;
-        }
-    }
-
-    private void AddJsonObject(JsonElement json)
-    {
-        Add('{', []);
-        var sortedMembers = json.EnumerateObject()
-            .Index()
-            .OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase);
-        foreach (var (index, member) in sortedMembers)
-        {
-            Add(':', member.Name);
-
-            // The position of a metadata member is significant, because binders accept "$type" only as the first member.
-            if (member.Name.StartsWith('$'))
-                Add('$', index.ToString(CultureInfo.InvariantCulture));
-            AddJson(member.Value);
-        }
-
-        Add('}', []);
-    }
-
-    // A string can contain a whole file in Base64, so it's copied only if it must be unescaped.
-    private void AddJsonString(JsonElement json)
-    {
-        var unquoted = JsonMarshal.GetRawUtf8Value(json)[1..^1];
-        var isLiteral = !unquoted.Contains((byte)'\\') && Utf8.IsValid(unquoted);
-        if (isLiteral)
-            Add('"', unquoted);
-        else
-            Add('"', json.GetString()!);
-    }
-
-    private void Add(char kind, string text) => Add(kind, Encoding.UTF8.GetBytes(text));
-
-    private void Add(char kind, ReadOnlySpan<byte> part)
-    {
-        AddHeader(kind, part.Length);
-        _hash.AppendData(part);
-    }
+    private void Add(char kind, string text) => _hash.AppendPart(kind, Encoding.UTF8.GetBytes(text));
 
     private async ValueTask AddAsync(char kind, Stream part, int length)
     {
-        AddHeader(kind, length);
+        _hash.AppendPartHeader(kind, length);
         using var block = new RentedBlock();
         while (true)
         {
@@ -247,13 +184,5 @@ internal sealed class ContentDigest
 
             _hash.AppendData(block.Bytes, 0, bytesRead);
         }
-    }
-
-    // Each part is preceded by its kind and its length, so that different requests produce different bytes.
-    private void AddHeader(char kind, int length)
-    {
-        Span<byte> header = [(byte)kind, 0, 0, 0, 0];
-        BinaryPrimitives.WriteInt32LittleEndian(header[1..], length);
-        _hash.AppendData(header);
     }
 }
