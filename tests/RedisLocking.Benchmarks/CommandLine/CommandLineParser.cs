@@ -12,7 +12,7 @@ internal static class CommandLineParser
     private const int MaxWorkers = 4096;
     private const int MaxLatencyMilliseconds = 100;
 
-    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw"];
+    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw", "request"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.

@@ -5,6 +5,7 @@ using Medallion.Threading.Redis;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Benchmarks.Baselines;
@@ -90,7 +91,13 @@ internal static class RequestApp
         app.MapPost("/both/{id}", () => DoneResult).RequireIdempotency().RequireLock("request:{id}");
 
         var uploadPolicy = new IdempotencyPolicy { KeepFor = KeepFor, MaxRequestBytes = 2 * Uploads.FileSize };
-        app.MapPost(Uploads.PlainPath, (IFormFile file) => file.Length).DisableAntiforgery();
-        app.MapPost(Uploads.IdempotentPath, (IFormFile file) => file.Length).DisableAntiforgery().RequireIdempotency(uploadPolicy);
+        MapUploads(app);
+        MapUploads(app.MapGroup(Uploads.IdempotentPrefix).RequireIdempotency(uploadPolicy));
+    }
+
+    private static void MapUploads(IEndpointRouteBuilder routes)
+    {
+        routes.MapPost(Uploads.FilePath, (IFormFile file) => file.Length).DisableAntiforgery();
+        routes.MapPost(Uploads.JsonPath, (Stream body) => body.CopyToAsync(Stream.Null));
     }
 }

@@ -14,7 +14,6 @@ internal sealed class RequestScenario : IScenario
     private const int TurnsInRound = 5;
 
     private static readonly int[] DefaultWorkers = [1, 64];
-    private static readonly int[] UploadClients = [1, 16];
 
     public string Name => "request";
 
@@ -35,15 +34,15 @@ internal sealed class RequestScenario : IScenario
         await using var app = await RequestApp.StartAsync(locks, redis, run.KeyPrefix);
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
-        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
-            yield return await MeasureAsync(run, http, titlePrefix, workers, RequestApp.MinimalApis);
+        foreach (var (title, workers) in GetCases(run, titlePrefix))
+            yield return await MeasureAsync(run, http, title, workers, RequestApp.MinimalApis);
 
         // IdempotentAPI blocks a thread for each release. Add threads, so that the results don't reflect thread pool starvation.
         ThreadPool.GetMinThreads(out var minWorkerThreads, out var minIoThreads);
-        foreach (var workers in run.Options.Workers ?? DefaultWorkers)
+        foreach (var (title, workers) in GetCases(run, "controller, " + titlePrefix))
         {
             ThreadPool.SetMinThreads(minWorkerThreads + workers, minIoThreads);
-            yield return await MeasureAsync(run, http, "controller, " + titlePrefix, workers, RequestApp.Actions);
+            yield return await MeasureAsync(run, http, title, workers, RequestApp.Actions);
         }
 
         ThreadPool.SetMinThreads(minWorkerThreads, minIoThreads);
@@ -53,16 +52,21 @@ internal sealed class RequestScenario : IScenario
         if (hasAddedLatency)
             yield break;
 
-        foreach (var clients in UploadClients)
-            yield return await Uploads.MeasureAsync(Name, http, clients, run.Stop);
+        await foreach (var measurement in Uploads.MeasureAsync(Name, http, run))
+            yield return measurement;
     }
+
+    private static IEnumerable<(string Title, int Workers)> GetCases(BenchmarkRun run, string titlePrefix) =>
+        from workers in run.Options.Workers ?? DefaultWorkers
+        let title = titlePrefix + (workers == 1 ? "1 client" : $"{workers} clients")
+        where run.Options.IncludesCase(title)
+        select (title, workers);
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
     {
         var turnDuration = run.GetTurnDuration(seconds: 0.2, quickSeconds: 0.05);
         var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => CreateTurn(endpoint.Path))]);
-        var concurrency = workers == 1 ? "1 client" : $"{workers} clients";
-        return Compare(title + concurrency, [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
+        return Compare(title, [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
 
         Func<Task<TurnResult>> CreateTurn(string path) =>
             () => RunTurnAsync(workers, turnDuration, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
