@@ -62,7 +62,11 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
             IsAfterFilters = this == Last,
         };
         var check = LockedRequest.CheckAsync(context.HttpContext, arguments);
-        return check.IsCompletedSuccessfully ? ContinueAsync(check.Result, context, next) : AwaitAndContinueAsync(check, context, next);
+        if (check.IsCompletedSuccessfully)
+            return ContinueAsync(check.Result, context, next);
+
+        var ambientState = AmbientStateFilter.AddSlot();
+        return AwaitAndContinueAsync(check, ambientState, context, next);
     }
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
@@ -95,13 +99,13 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
         return Task.CompletedTask;
     }
 
-    private static async Task AwaitAndContinueAsync(ValueTask<RejectionResult?> check, ActionExecutingContext context, ActionExecutionDelegate next)
+    private static async Task AwaitAndContinueAsync(
+        ValueTask<RejectionResult?> check, AmbientStateFilter.Slot ambientState, ActionExecutingContext context, ActionExecutionDelegate next)
     {
         var rejection = await check.ConfigureAwait(false);
         // The synchronous part of the later filters and the action has run when ContinueAsync returns, so capture its AsyncLocal values then.
         var action = ContinueAsync(rejection, context, next);
-        var ambientState = ExecutionContext.Capture();
+        ambientState.Captured = ExecutionContext.Capture();
         await action.ConfigureAwait(false);
-        AmbientStateFilter.Save(context.HttpContext, ambientState);
     }
 }

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
 
 namespace RedisLocking.AspNetCore.Frameworks;
@@ -12,22 +11,28 @@ internal sealed class AmbientStateFilter : IAlwaysRunResultFilter, IOrderedFilte
 {
     public static readonly AmbientStateFilter Instance = new();
 
+    // The slot is itself an ambient value, so it reaches the result only if the values that it represents would. For example, an enclosing async
+    // filter discards both.
+    private static readonly AsyncLocal<Slot?> CurrentSlot = new();
+
     public int Order => int.MinValue;
 
-    /// <summary>Saves the values for the result. The innermost filter completes first and has the latest values, so the first call takes precedence.</summary>
-    public static void Save(HttpContext context, ExecutionContext? state)
+    /// <summary>Adds a slot for the values that the later filters and the action will set. The caller must not be an async method.</summary>
+    public static Slot AddSlot()
     {
-        if (state is not null && context.Features.Get<CapturedState>() is null)
-            context.Features.Set(new CapturedState(state));
+        var slot = new Slot();
+        CurrentSlot.Value = slot;
+        return slot;
     }
 
     public void OnResultExecuting(ResultExecutingContext context)
     {
-        if (context.HttpContext.Features.Get<CapturedState>() is not { } captured)
-            return;
-
-        context.HttpContext.Features.Set<CapturedState>(null);
-        ExecutionContext.Restore(captured.Context);
+        // If the request waited twice, the values in the first slot include the second slot.
+        while (CurrentSlot.Value is { Captured: { } captured } slot)
+        {
+            slot.Captured = null;
+            ExecutionContext.Restore(captured);
+        }
     }
 
     public void OnResultExecuted(ResultExecutedContext context)
@@ -35,5 +40,8 @@ internal sealed class AmbientStateFilter : IAlwaysRunResultFilter, IOrderedFilte
         // The values are discarded when the locked request completes.
     }
 
-    private sealed record CapturedState(ExecutionContext Context);
+    internal sealed class Slot
+    {
+        public ExecutionContext? Captured { get; set; }
+    }
 }
