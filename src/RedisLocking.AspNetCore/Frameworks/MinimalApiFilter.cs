@@ -43,6 +43,8 @@ internal sealed class MinimalApiFilter
 
     public static MinimalApiFilter? Find(Endpoint endpoint) => endpoint.Metadata.GetMetadata<MinimalApiFilter>();
 
+    public static bool IsMissingFrom(Endpoint endpoint, IServiceProvider services) => Find(endpoint) is null && IsNeededBy(endpoint, services);
+
     /// <summary>Determines whether the endpoint is a minimal API whose handler receives a value of its lock name.</summary>
     public static bool IsNeededBy(Endpoint endpoint, IServiceProvider services)
     {

@@ -42,12 +42,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         var routeBuilder = app.Properties.Values.OfType<IEndpointRouteBuilder>().FirstOrDefault();
         var routedSources = routeBuilder?.DataSources as IList<EndpointDataSource> ?? [];
         foreach (var source in sources)
-        {
-            if (PrebuiltEndpointDataSource.CanWrap(source))
-                Endpoints.AddRange(PrebuildAndReplace(source, routedSources));
-            else
-                Endpoints.AddRange(source.Endpoints);
-        }
+            Endpoints.AddRange(BuildEndpoints(source, routedSources));
     }
 
     /// <summary>Restores the original data sources. This method must run after the routing middleware is constructed.</summary>
@@ -76,6 +71,18 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         && GetHttpMethods(first).SequenceEqual(GetHttpMethods(second), StringComparer.Ordinal);
 
     private static IReadOnlyList<string> GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
+
+    private IReadOnlyList<Endpoint> BuildEndpoints(EndpointDataSource source, IList<EndpointDataSource> routedSources)
+    {
+        if (PrebuiltEndpointDataSource.CanWrap(source))
+            return PrebuildAndReplace(source, routedSources);
+
+        // The sources of a nested composite can't be replaced, so they're treated like a branch. That builds them again, so it's done only if necessary.
+        if (source is CompositeEndpointDataSource composite && composite.Endpoints.Any(endpoint => MinimalApiFilter.IsMissingFrom(endpoint, services)))
+            return [.. composite.DataSources.SelectMany(nested => BuildEndpoints(nested, routedSources))];
+
+        return source.Endpoints;
+    }
 
     private IReadOnlyList<Endpoint> PrebuildAndReplace(EndpointDataSource source, IList<EndpointDataSource> routedSources)
     {

@@ -80,7 +80,7 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
         // RequireLock adds the filter itself. A lock that is added with WithMetadata is visible only after the endpoint is built, when a filter can no
         // longer be added. If there are such endpoints, build all endpoints again, and add the filter to those handlers too.
         var missedHandlers = endpoints
-            .Where(endpoint => MinimalApiFilter.Find(endpoint) is null && MinimalApiFilter.IsNeededBy(endpoint, _services))
+            .Where(endpoint => MinimalApiFilter.IsMissingFrom(endpoint, _services))
             .Select(static endpoint => endpoint.Metadata.GetRequiredMetadata<MethodInfo>())
             .ToHashSet();
         return missedHandlers.Count == 0 ? endpoints : Build(missedHandlers);
