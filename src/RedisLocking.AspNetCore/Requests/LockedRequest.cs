@@ -44,7 +44,9 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
         // A checked value is one that is compared with the handler's bound arguments. If there is any, the request might acquire a lock after binding.
         MayGetLease = endpointLock.NameReader.HasCheckedValues;
-        Names = endpointLock.NameReader.PredictNames(values); // Null if model binding must first provide a value that is missing or invalid.
+
+        // The names are null if model binding must first provide a value that is missing or invalid.
+        Names = endpointLock.NameReader.PredictNamesWithLists(context, values, _remainingWait);
     }
 
     public EndpointLock EndpointLock { get; }

@@ -34,20 +34,16 @@ internal sealed class JsonValueReader
     /// <exception cref="LockTemplateValueException">The value is an array or an object.</exception>
     public RawValue? Read(ReadOnlySpan<byte> body)
     {
-        if (body.StartsWith(Encoding.UTF8.Preamble))
-            body = body[Encoding.UTF8.Preamble.Length..];
-
         try
         {
-            var reader = new Utf8JsonReader(body, _options);
-            reader.Read();
+            var reader = ReadFirstToken(body);
             var root = reader; // The reader is a struct, so this copy stays at the first token.
             while (reader.Read())
             {
                 // Read to the end, because model binding also rejects JSON that has an error after the value.
             }
 
-            return Find(root);
+            return TryMoveToValue(ref root) ? ReadScalar(ref root) : null;
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
@@ -56,28 +52,65 @@ internal sealed class JsonValueReader
         }
     }
 
-    private RawValue? Find(Utf8JsonReader reader)
+    /// <summary>Reads the non-null elements of the array at the placeholder's path. Returns none unless it's a valid array of scalars.</summary>
+    public List<RawValue> ReadElements(ReadOnlySpan<byte> body)
+    {
+        try
+        {
+            var reader = ReadFirstToken(body);
+            var isFound = TryMoveToValue(ref reader);
+            if (!isFound || reader.TokenType != JsonTokenType.StartArray)
+                return [];
+
+            List<RawValue> elements = [];
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            {
+                if (ReadScalar(ref reader) is { } element)
+                    elements.Add(element);
+            }
+
+            return elements;
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException or LockTemplateValueException)
+        {
+            return [];
+        }
+    }
+
+    private Utf8JsonReader ReadFirstToken(ReadOnlySpan<byte> body)
+    {
+        if (body.StartsWith(Encoding.UTF8.Preamble))
+            body = body[Encoding.UTF8.Preamble.Length..];
+
+        var reader = new Utf8JsonReader(body, _options);
+        reader.Read();
+        return reader;
+    }
+
+    private bool TryMoveToValue(ref Utf8JsonReader reader)
     {
         foreach (var name in _names)
         {
             if (reader.TokenType == JsonTokenType.Null)
-                return null;
+                return false;
             if (reader.TokenType != JsonTokenType.StartObject)
                 throw new LockTemplateValueException(_placeholder, "is not inside an object");
             if (!TryMoveToLastProperty(ref reader, name))
-                return null;
+                return false;
         }
 
-        return reader.TokenType switch
-        {
-            JsonTokenType.String => new RawValue(reader.GetString()!, CultureInfo.InvariantCulture),
-            JsonTokenType.Number => CreateLiteral(FormatNumber(ref reader)),
-            JsonTokenType.True => CreateLiteral("true"),
-            JsonTokenType.False => CreateLiteral("false"),
-            JsonTokenType.Null => null,
-            _ => throw new LockTemplateValueException(_placeholder, "is an array or an object"),
-        };
+        return true;
     }
+
+    private RawValue? ReadScalar(ref Utf8JsonReader reader) => reader.TokenType switch
+    {
+        JsonTokenType.String => new RawValue(reader.GetString()!, CultureInfo.InvariantCulture),
+        JsonTokenType.Number => CreateLiteral(FormatNumber(ref reader)),
+        JsonTokenType.True => CreateLiteral("true"),
+        JsonTokenType.False => CreateLiteral("false"),
+        JsonTokenType.Null => null,
+        _ => throw new LockTemplateValueException(_placeholder, "is an array or an object"),
+    };
 
     // Moves from the start of an object to the value of its last property with that name.
     private bool TryMoveToLastProperty(ref Utf8JsonReader reader, string name)

@@ -36,6 +36,8 @@ internal sealed class LockNameReader
 
     public IEnumerable<RequestValue> Values => _templates.SelectMany(static template => template.Values);
 
+    public IReadOnlyList<(LockTemplate Template, RequestValue[] Values)> Templates => _templates;
+
     public ValueRules Rules { get; }
 
     public bool ReadsForm { get; }
@@ -225,11 +227,12 @@ internal sealed class LockNameReader
             }
         }
 
-        return new RequestValues(valuesByTemplate, firstFailure);
+        return new RequestValues(valuesByTemplate, firstFailure, body);
     }
 }
 
 /// <summary>Contains the placeholder values of one request.</summary>
 /// <param name="ByTemplate">The values of each template's placeholders.</param>
 /// <param name="FirstReadFailure">The first failure to read a value. Model binding might still be able to read it.</param>
-internal readonly record struct RequestValues(PlaceholderValue[][] ByTemplate, Exception? FirstReadFailure);
+/// <param name="Body">The body that the values were read from.</param>
+internal readonly record struct RequestValues(PlaceholderValue[][] ByTemplate, Exception? FirstReadFailure, RequestBody Body);

@@ -41,6 +41,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
     /// <summary>Gets a value indicating whether model binding can read the value from a form field instead of the placeholder's source.</summary>
     public virtual bool MayComeFromForm => false;
 
+    /// <summary>Gets a value indicating whether the handler receives a list directly, so that no model or custom binder can change its elements.</summary>
+    /// <remarks>A header doesn't qualify, because model binding can split its values at commas.</remarks>
+    public bool IsListParameter => placeholder.Source is not "header" && handlerValue is { Binding: not null, Bound: [{ IsList: true, IsParameter: true }] };
+
     /// <summary>Creates the reader for a placeholder.</summary>
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
     public static RequestValue Create(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
@@ -80,6 +84,15 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
     public abstract PlaceholderValue Read(HttpContext context, RequestBody body);
 
+    /// <summary>Predicts the canonical text of each element before model binding. Empty unless the handler receives a list.</summary>
+    public string[] PredictElements(HttpContext context, RequestBody body)
+    {
+        if (!Array.Exists(handlerValue.Bound, static input => input.IsList))
+            return [];
+
+        return [.. ReadElements(context, body).Select(GetText).Where(static text => !string.IsNullOrWhiteSpace(text)).Distinct(StringComparer.Ordinal)];
+    }
+
     /// <summary>Gets the text of the value that the handler receives, or of each element of a list. Empty if there's none, or if it's unknown.</summary>
     /// <param name="context">The request.</param>
     /// <param name="arguments">The arguments of the handler.</param>
@@ -101,6 +114,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
         return StringValues.Empty;
     }
+
+    protected virtual IEnumerable<RawValue> ReadElements(HttpContext context, RequestBody body) => [];
 
     private string GetText(RawValue sent)
     {
@@ -134,12 +149,19 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
             if (location is null)
                 return default;
 
-            var culture = isMvc ? location.GetMvcCulture(body.Form) : CultureInfo.InvariantCulture;
             var preferredText = preferredValues is [{ } first, ..] ? first : sentText;
-            var canonicalText = GetText(new RawValue(preferredText, culture));
+            var canonicalText = GetText(new RawValue(preferredText, GetCulture(location, body)));
             var text = string.IsNullOrWhiteSpace(canonicalText) ? sentText : canonicalText;
             return new PlaceholderValue(text, LegacyText: sentText, MayBeDifferentValues: preferredText != sentText);
         }
+
+        protected override IEnumerable<RawValue> ReadElements(HttpContext context, RequestBody body)
+        {
+            var (location, values) = FindFirst([.. _binderLocations, .. placeholderLocations], context.Request, body.Form);
+            return location is null ? [] : values.OfType<string>().Select(text => new RawValue(text, GetCulture(location, body)));
+        }
+
+        private CultureInfo GetCulture(ValueLocation location, RequestBody body) => isMvc ? location.GetMvcCulture(body.Form) : CultureInfo.InvariantCulture;
 
         private static (ValueLocation? Location, StringValues Values) FindFirst(ValueLocation[] locations, HttpRequest request, IFormCollection? form)
         {
@@ -184,6 +206,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
             return reader.Read(json.Span) is { } sent ? new PlaceholderValue(GetText(sent), LegacyText: sent.Text) : default;
         }
+
+        protected override IEnumerable<RawValue> ReadElements(HttpContext context, RequestBody body) =>
+            body.Json is { } json ? reader.ReadElements(json.Span) : [];
     }
 
     /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>

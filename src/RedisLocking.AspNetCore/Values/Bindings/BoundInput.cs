@@ -15,6 +15,8 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
     /// <summary>Gets a value indicating whether the input is a top-level value, which has one key, rather than a model property.</summary>
     public bool IsParameter => keys is [_];
 
+    public bool IsList => input.IsList;
+
     public bool AppliesTo(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
 
     /// <summary>Gets the text of the value, or of each element of a list. The result is empty if the handler receives no value.</summary>

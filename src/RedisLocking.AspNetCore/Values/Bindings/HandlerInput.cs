@@ -6,6 +6,7 @@ using System.Runtime.Serialization;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
+using Microsoft.Extensions.Primitives;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -24,8 +25,13 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <summary>Gets a value indicating whether the application or another library binds the input, so that its value can't be predicted.</summary>
     public bool HasCustomBinder { get; init; }
 
+    /// <summary>Gets a value indicating whether the input represents all elements of a list.</summary>
+    public bool IsList { get; private init; }
+
     /// <summary>Gets the page handler that declares the parameter, if any.</summary>
     public object? PageHandler { get; init; }
+
+    public static bool IsStringValues(Type type) => type == typeof(StringValues) || type == typeof(StringValues?);
 
     /// <summary>Creates the input for a property of this input.</summary>
     public HandlerInput ForProperty(PropertyInfo property)
@@ -47,7 +53,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
     public HandlerInput ForAllElements(Type elementType) =>
-        ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
+        ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()])) with { IsList = true };
 
     /// <summary>Applies the attributes that change the name or the source of the input.</summary>
     public HandlerInput WithAttributes(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
@@ -121,6 +127,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     private Type? FindElementType() => Type switch
     {
         _ when Type == typeof(byte[]) => null, // Model binding reads it as a single Base64 value.
+        _ when IsStringValues(Type) => typeof(string),
         { IsArray: true } => Type.GetElementType(),
         { GenericTypeArguments: [var elementType] } when Type.IsAssignableTo(typeof(IEnumerable)) => elementType,
         _ => null,

@@ -73,14 +73,15 @@ internal static class HandlerInputs
         return new HandlerInput(property.Name, property.PropertyType, source).WithAttributes(property.GetCustomAttributes(inherit: true));
     }
 
-    // Without an attribute, a parameter comes from the route or the query string only if it's a string or a string array, or has TryParse or BindAsync.
+    // Without an attribute, a parameter comes from the route or the query string only if it's a string or a string list, or has TryParse or BindAsync.
     private static IEnumerable<HandlerInput> FromMinimalApi(EndpointMetadataCollection metadata)
     {
         var arguments = GetArguments(metadata.GetMetadata<MethodInfo>()).ToList();
         foreach (var parameter in metadata.GetOrderedMetadata<IParameterBindingMetadata>())
         {
             var type = parameter.ParameterInfo.ParameterType;
-            var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || type == typeof(string[]);
+            var isStringList = type == typeof(string[]) || HandlerInput.IsStringValues(type);
+            var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || isStringList;
             var argument = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
             var input = new HandlerInput(parameter.Name, type, Source: isText ? null : HandlerInput.OtherSource)
             {
