@@ -39,7 +39,7 @@ internal sealed class EndpointLocks
 
             var (policies, policyName) = GetPolicies(endpoint, locked);
             var policy = policies.For(locked);
-            var bindings = new EndpointBindings(endpoint, _services);
+            var bindings = new EndpointBindings(endpoint, _services) { IsExcluded = LockedMethods.Excludes(endpoint, locked) };
             var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = locked.OptionalValues };
             var names = new LockNameReader(locked.Templates, bindings, rules);
 
@@ -47,7 +47,7 @@ internal sealed class EndpointLocks
             // explicitly chose to proceed without the value.
             var isProceedExplicit = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
                 || policies.Get(locked.Policy).WhenValueIsMissing is WhenValueIsMissing.Proceed;
-            if (names.Rules.NeverRejects && !isProceedExplicit)
+            if (names.Rules.NeverRejects && !isProceedExplicit && !bindings.IsExcluded)
                 ThrowIfPlaceholderIsUnmatched(names, bindings);
 
             var methods = LockedMethods.Create(endpoint, locked, names);

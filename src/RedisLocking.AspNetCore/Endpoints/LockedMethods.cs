@@ -46,6 +46,12 @@ internal sealed class LockedMethods
         return excludesGet ? AllButGet : All;
     }
 
+    /// <summary>Determines whether the attribute's <c>Methods</c> property lists none of the HTTP methods that the endpoint serves.</summary>
+    public static bool Excludes(Endpoint endpoint, LockedAttribute locked) =>
+        locked.Methods is { } listed
+        && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] served
+        && !served.Select(Normalize).Intersect(listed.Select(Normalize), StringComparer.OrdinalIgnoreCase).Any();
+
     public bool Includes(string method)
     {
         var isListed = _methods.Contains(Normalize(method), StringComparer.OrdinalIgnoreCase);

@@ -22,7 +22,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     {
         var templates = endpoints.SelectMany(GetTemplates).ToList();
         var usages = (from template in templates
-                      where !IsFallbackTarget(template.Endpoint)
+                      where !IsFallbackTarget(template.Endpoint) && !IsExcludedLock(template)
                       from value in template.Reader.Values
                       select new ValueUsage(template.Endpoint, template.IsKey, value)).ToList();
 
@@ -30,6 +30,8 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         LogUncheckedValues(usages);
         LogRoutesWithoutBody(templates);
     }
+
+    private bool IsExcludedLock(Template template) => !template.IsKey && LockedMethods.Excludes(template.Endpoint, locks.Find(template.Endpoint)!.Locked);
 
     // The target of a fallback is a second endpoint for the same action, so its values would be reported twice.
     private static bool IsFallbackTarget(Endpoint endpoint) =>

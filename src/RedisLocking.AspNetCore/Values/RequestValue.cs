@@ -62,7 +62,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
         return PlaceholderSources.Find(placeholder.Source) switch
         {
-            PlaceholderSource.Route when !isInRoute => throw CreateError($"but the route '{route?.RawText}' has no parameter of that name"),
+            PlaceholderSource.Route when !isInRoute && !bindings.IsExcluded =>
+                throw CreateError($"but the route '{route?.RawText}' has no parameter of that name"),
             PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => CreateKeyedValue(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
                 new CallerRequestValue(placeholder, CallerValue.CreateReader(placeholder, bindings.LockingOptions), bindings.IsCheckedAfterMvcFilters),

@@ -59,6 +59,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     /// <summary>Gets the route pattern. Null for the target of a fallback or dynamic route, and for an action that's routed by <c>UseMvc</c>.</summary>
     public RoutePattern? Route { get; } = (endpoint as RouteEndpoint)?.RoutePattern;
 
+    /// <summary>Gets a value indicating whether the endpoint serves no locked HTTP method, so that it doesn't have to provide any value.</summary>
+    public bool IsExcluded { get; init; }
+
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
     /// <summary>Gets a value indicating whether MVC filters run after the values are first read, and before they're checked.</summary>
