@@ -16,6 +16,13 @@ internal static class ETags
         EntityTagHeaderValue.TryParseList(request.Headers.IfNoneMatch, out var tags)
         && tags.Any(tag => tag.Tag == "*" || tag.Compare(FromVersion(version), useStrongComparison: false));
 
+    /// <summary>Returns whether the request is a write whose only precondition is <c>If-None-Match: *</c>, so that the entry must not exist.</summary>
+    public static bool IsCreateOnly(HttpRequest request)
+    {
+        var canCreate = HttpMethods.IsPut(request.Method) || HttpMethods.IsPost(request.Method) || HttpMethods.IsPatch(request.Method);
+        return canCreate && request.Headers.IfMatch.Count == 0 && request.Headers.IfNoneMatch is ["*"];
+    }
+
     /// <summary>
     /// Parses an <c>If-Match</c> header, or returns null unless it's a single entity tag or <c>*</c>. A weak tag, or a tag that isn't a version, matches
     /// no entry.

@@ -15,12 +15,12 @@ public sealed class IfMatch
         Expected = expected;
     }
 
-    /// <summary>Gets a value indicating whether the request has the header. To require it, call <c>RequireIfMatch</c>.</summary>
+    /// <summary>Gets a value indicating whether the request has an <c>If-Match</c> header. To require it, call <c>RequireIfMatch</c>.</summary>
     public bool IsGiven { get; }
 
     /// <summary>
-    /// Gets the condition that the entry must meet. The value is <see cref="Expected.Any"/> if the header is absent, and
-    /// <see cref="Expected.Present"/> for <c>*</c>.
+    /// Gets the condition that the entry must meet. The value is <see cref="Expected.Present"/> for <c>If-Match: *</c>. Without that header, it's
+    /// <see cref="Expected.Absent"/> for a PUT, POST, or PATCH request with <c>If-None-Match: *</c>, and otherwise <see cref="Expected.Any"/>.
     /// </summary>
     public Expected Expected { get; }
 
@@ -31,7 +31,7 @@ public sealed class IfMatch
         ArgumentNullException.ThrowIfNull(context);
         var header = context.Request.Headers.IfMatch;
         if (header.Count == 0)
-            return new(new IfMatch(isGiven: false, Expected.Any));
+            return new(new IfMatch(isGiven: false, ETags.IsCreateOnly(context.Request) ? Expected.Absent : Expected.Any));
 
         var expected = ETags.ParseIfMatch(header) ?? throw new UnreadableIfMatchException();
         return new(new IfMatch(isGiven: true, expected));

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
 using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.Optimistic;
 
@@ -9,7 +10,8 @@ public static class IfMatchEndpointConventionBuilderExtensions
 {
     /// <summary>
     /// Rejects requests that have no <c>If-Match</c> header with status code 428, so that a client can't overwrite an entry that it hasn't read. If
-    /// the version is outdated, the endpoint returns 412 with the current <c>ETag</c>.
+    /// the version is outdated, the endpoint returns 412 with the current <c>ETag</c>. If the handler has an <see cref="IfMatch"/> parameter, a client
+    /// can send <c>If-None-Match: *</c> instead to create an entry.
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
     public static TBuilder RequireIfMatch<TBuilder>(this TBuilder builder)
@@ -18,14 +20,20 @@ public static class IfMatchEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Finally(static endpoint =>
         {
+            var bindsIfMatch = endpoint.Metadata.OfType<IParameterBindingMetadata>()
+                .Any(static parameter => parameter.ParameterInfo.ParameterType == typeof(IfMatch));
             if (endpoint.RequestDelegate is { } next)
-                endpoint.RequestDelegate = context => InvokeAsync(context, next);
+                endpoint.RequestDelegate = context => InvokeAsync(context, next, bindsIfMatch);
         });
         return builder;
     }
 
-    private static Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, next) : VersionResponses.WriteMissingVersionAsync(context);
+    // A handler that reads If-Match itself might ignore If-None-Match, and would then overwrite the entry unconditionally.
+    private static Task InvokeAsync(HttpContext context, RequestDelegate next, bool bindsIfMatch)
+    {
+        var hasPrecondition = context.Request.Headers.IfMatch.Count > 0 || (bindsIfMatch && ETags.IsCreateOnly(context.Request));
+        return hasPrecondition ? InvokeWithVersionAsync(context, next) : VersionResponses.WriteMissingVersionAsync(context);
+    }
 
     private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate next)
     {

@@ -15,7 +15,7 @@ internal sealed class VersionExceptionHandler : IExceptionHandler
                 await VersionResponses.WriteInvalidHeaderAsync(httpContext, unreadable.Message).ConfigureAwait(false);
                 return true;
 
-            case VersionConflictException conflict when httpContext.Request.Headers.IfMatch.Count > 0:
+            case VersionConflictException conflict when httpContext.Request.Headers.IfMatch.Count > 0 || ETags.IsCreateOnly(httpContext.Request):
                 await VersionResponses.WriteStaleVersionAsync(httpContext, conflict).ConfigureAwait(false);
                 return true;
 

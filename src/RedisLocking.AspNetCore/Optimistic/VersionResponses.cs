@@ -23,9 +23,11 @@ internal static class VersionResponses
     {
         if (conflict is { Conflicts.Count: 1, Current: { } current })
             context.Response.GetTypedHeaders().ETag = ETags.FromVersion(current.Version);
-        return WriteProblemAsync(
-            context, StatusCodes.Status412PreconditionFailed, "The entry has changed", "The entry was modified after it was read. Read it again.",
-            GrpcStatusCode.FailedPrecondition);
+
+        var (title, detail) = ETags.IsCreateOnly(context.Request)
+            ? ("The entry already exists", "To replace the entry, read it, and send its ETag in the If-Match header.")
+            : ("The entry has changed", "The entry was modified after it was read. Read it again.");
+        return WriteProblemAsync(context, StatusCodes.Status412PreconditionFailed, title, detail, GrpcStatusCode.FailedPrecondition);
     }
 
     public static Task WriteInvalidHeaderAsync(HttpContext context, string reason) =>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.Optimistic;
@@ -112,13 +113,47 @@ public sealed class ETagTests
         down.Headers.RetryAfter.ShouldNotBeNull();
     }
 
+    [Theory]
+    [InlineData("/pages/a")]
+    [InlineData("/optional/a")]
+    [InlineData("/group/a")]
+    public async Task Wildcard_If_None_Match_creates_an_entry_but_never_overwrites_it(string path)
+    {
+        await using var app = await StartAsync();
+        app.Http.DefaultRequestHeaders.Add("If-None-Match", "*");
+
+        (await app.Http.PutAsJsonAsync(path, "one")).StatusCode.ShouldBe(HttpStatusCode.OK);
+        var problem = await (await app.Http.PutAsJsonAsync(path, "two")).ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed);
+
+        problem.GetProperty("title").GetString().ShouldBe("The entry already exists");
+        (await app.Services.GetRequiredService<IVersionedStore>().GetValueAsync<string>("a")).ShouldBe("one");
+    }
+
+    [Theory]
+    [InlineData("PUT", "/pages/a", "\"7\"")]
+    [InlineData("PUT", "/unbound", "*")]
+    [InlineData("DELETE", "/group/a", "*")]
+    public async Task If_None_Match_does_not_satisfy_RequireIfMatch_if_the_handler_would_ignore_it(string method, string path, string tag)
+    {
+        await using var app = await StartAsync();
+        using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = JsonContent.Create("one") };
+        request.Headers.Add("If-None-Match", tag);
+
+        await (await app.Http.SendAsync(request)).ShouldBeProblemAsync(HttpStatusCode.PreconditionRequired);
+    }
+
+    private static async Task<IResult> PutAsync(string id, [Microsoft.AspNetCore.Mvc.FromBody] string page, IfMatch ifMatch, IVersionedStore store) =>
+        (await store.PutAsync(id, page, ifMatch.Expected)).ToHttpResult();
+
     private static Task<TestApp> StartAsync() => TestApp.StartBareAsync(
         app =>
         {
             app.UseExceptionHandler();
             app.MapGet("/pages/{id}", async (string id, IVersionedStore store) => (await store.GetAsync<string>(id)).ToHttpResult());
-            app.MapPut("/pages/{id}", async (string id, [Microsoft.AspNetCore.Mvc.FromBody] string page, IfMatch ifMatch, IVersionedStore store) =>
-                (await store.PutAsync(id, page, ifMatch.Expected)).ToHttpResult()).RequireIfMatch();
+            app.MapPut("/pages/{id}", PutAsync).RequireIfMatch();
+            app.MapPut("/optional/{id}", PutAsync);
+            app.MapGroup("/group").RequireIfMatch().Map("/{id}", PutAsync);
+            app.MapPut("/unbound", () => "overwritten").RequireIfMatch();
             app.MapPost("/pages/{id}", async (string id, [Microsoft.AspNetCore.Mvc.FromBody] string page, IfMatch ifMatch, IVersionedStore store) =>
                 (await store.PutAsync(id, page, ifMatch.IsGiven ? ifMatch.Expected : Expected.Absent)).ToHttpResult());
             app.MapPost("/down", string () => throw new StoreUnavailableException("a", "it is down", mayHaveHappened: true));
