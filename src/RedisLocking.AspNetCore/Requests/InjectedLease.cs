@@ -9,7 +9,8 @@ namespace RedisLocking.AspNetCore.Requests;
 /// creates, and a handler can create a nested scope.
 /// </summary>
 /// <param name="getLease">Returns the lease, which can change after a controller is created and before its action runs.</param>
-internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposable
+/// <param name="request">The locked request, if any, which indicates why there is no lease.</param>
+internal class InjectedLease(Func<ILockLease?> getLease, LockedRequest? request) : ILockLease, IDisposable
 {
     public LockName Name => Current.Name;
 
@@ -23,7 +24,7 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
 
     public IReadOnlyList<ILockLease> Parts => [Current];
 
-    private ILockLease Current => getLease() ?? throw CreateNoLeaseException();
+    private ILockLease Current => getLease() ?? throw CreateNoLeaseException(request);
 
     /// <summary>Creates the object that's injected for an <see cref="ILockLease"/> parameter.</summary>
     /// <exception cref="InvalidOperationException">There is no lease to inject.</exception>
@@ -35,12 +36,12 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
         // Injection must succeed without a lease if the lock is acquired after model binding, or if the handler validates a missing value.
         var allowsMissingLease = request is { NeedsBindingForNames: true } or { EndpointLock.NameReader.Rules.NeverRejects: true };
         if (lease is null && !allowsMissingLease)
-            throw CreateNoLeaseException();
+            throw CreateNoLeaseException(request);
 
         // The request's lease changes if model binding adds a lock, so it's looked up on each use. Any other lease is used as it is.
         var isLeaseOfRequest = request is not null && request.HandlerLease == lease;
         Func<ILockLease?> getLease = isLeaseOfRequest ? request!.GetInjectedLease : () => lease;
-        return IsReadWrite(lease, request) ? new ReadWrite(getLease) : new InjectedLease(getLease);
+        return IsReadWrite(lease, request) ? new ReadWrite(getLease, request) : new InjectedLease(getLease, request);
     }
 
     public void ThrowIfLost() => Current.ThrowIfLost();
@@ -61,12 +62,23 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
     private static bool IsReadWrite(ILockLease? lease, LockedRequest? request) =>
         lease is null ? request!.EndpointLock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
 
-    private static InvalidOperationException CreateNoLeaseException() => new(
-        $"An {nameof(ILockLease)} was injected, but the request holds no lock. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. "
-        + $"If the endpoint can run without a lock, for example with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or for some HTTP methods, "
-        + $"inject {nameof(ILockLeaseAccessor)} and check whether its {nameof(ILockLeaseAccessor.Lease)} is null.");
+    private static InvalidOperationException CreateNoLeaseException(LockedRequest? request)
+    {
+        const string problem = $"An {nameof(ILockLease)} was injected, but the request holds no lock";
+        const string useAccessor = $"inject {nameof(ILockLeaseAccessor)} and check whether its {nameof(ILockLeaseAccessor.Lease)} is null";
+        if (request?.Names?.FirstMissingPlaceholder is { } placeholder)
+        {
+            return new InvalidOperationException(
+                $"{problem}, because the value of {placeholder} is missing or empty. To return 400 for such a request, set "
+                + $"WhenValueIsMissing = WhenValueIsMissing.Reject in [Locked]. To run it without the lock, {useAccessor}.");
+        }
 
-    private sealed class ReadWrite(Func<ILockLease?> getLease) : InjectedLease(getLease), IReadWriteLease
+        return new InvalidOperationException(
+            $"{problem}. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. If the endpoint can run without a lock, for example if a value is "
+            + $"missing, with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)}, or for some HTTP methods, {useAccessor}.");
+    }
+
+    private sealed class ReadWrite(Func<ILockLease?> getLease, LockedRequest? request) : InjectedLease(getLease, request), IReadWriteLease
     {
         public LockMode Mode => ((IReadWriteLease)Current.Flatten()[0]).Mode;
 
