@@ -8,7 +8,8 @@ namespace RedisLocking.AspNetCore.Diagnostics;
 /// </summary>
 internal static partial class RequestLog
 {
-    private const string LockInHandler = "Acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
+    private const string LockInHandler =
+        "Remove the attributes, and acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
 
     [LoggerMessage(1, LogLevel.Debug, "A request to {Route} was rejected because another caller holds its lock", EventName = "Refused")]
     public static partial void RejectedConflict(this ILogger logger, string route);
@@ -143,7 +144,7 @@ internal static partial class RequestLog
     public static partial void SelectedRouteAcceptsNoBody(this ILogger logger, string route);
 
     [LoggerMessage(31, LogLevel.Warning,
-        "This application previously stored its idempotent responses outside of Redis, with AddFence, AddFencing or a custom IAnswerStore. These responses "
+        "This application previously stored its idempotent responses outside of Redis, in a database or a custom IAnswerStore. These responses "
         + "are no longer found, so a retry of such a request runs again. To prevent that, use the previous store until its responses have expired",
         EventName = "AnswersLeftBehind")]
     public static partial void PreviousStoreRemoved(this ILogger logger);

@@ -68,7 +68,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         {
             throw new InvalidOperationException(
                 $"The endpoint '{endpoint.Tags.Route}' is [Idempotent], but its form was read too early, so duplicate requests cannot be detected. "
-                + "Call app.UseIdempotency() before app.UseAntiforgery() and other middleware that reads forms.");
+                + "Call app.UseIdempotency() before app.UseAntiforgery() and other middleware that reads forms, and after app.UseRouting().");
         }
     }
 
