@@ -56,11 +56,16 @@ internal sealed class LockingTypes
         symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
 
     /// <summary>Determines whether a GET or HEAD request acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
-    public static bool AppliesToGet(AttributeData locked)
+    public static bool AppliesToGet(AttributeData locked) => AppliesTo(locked, "GET");
+
+    /// <summary>Determines whether a request with the HTTP method acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
+    public static bool AppliesTo(AttributeData locked, string httpMethod)
     {
         var methods = locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value;
         var locksAllMethods = methods is not { Kind: TypedConstantKind.Array, IsNull: false };
-        return locksAllMethods || methods.Values.Any(method => IsGetOrHead(method.Value));
+        return locksAllMethods || methods.Values.Any(method => Matches(method.Value as string));
+
+        bool Matches(string? listed) => IsGetOrHead(httpMethod) ? IsGetOrHead(listed) : httpMethod.Equals(listed, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Determines whether a constant is the name of the GET or HEAD method.</summary>

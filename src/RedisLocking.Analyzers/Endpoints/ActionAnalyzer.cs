@@ -13,6 +13,8 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
     /// <summary>The key of the diagnostic property that indicates to the code fix that the lock is declared on the controller.</summary>
     public const string ControllerLockKey = "controller";
 
+    private static readonly string[] HttpMethods = ["Get", "Head", "Post", "Put", "Patch", "Delete", "Options"];
+
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UnknownPlaceholder, Rules.LockedGet];
 
     public override void Initialize(AnalysisContext context)
@@ -41,6 +43,9 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
             return;
 
         var isOnAction = types.FindLockedAttribute(action) is not null;
+        if (!isOnAction && IsExcludedByMethods(action, locked))
+            return;
+
         if (LockingTypes.AppliesToGet(locked) && HasMvcAttribute(action, "HttpGetAttribute"))
         {
             var properties = ImmutableDictionary<string, string?>.Empty;
@@ -70,6 +75,25 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         if (method.ContainingType is not { IsAbstract: false } controller || !endpoints.IsController(controller))
             return false;
         return !HasMvcAttribute(method, "NonActionAttribute");
+    }
+
+    // An action without an HTTP method attribute serves all methods.
+    private static bool IsExcludedByMethods(IMethodSymbol action, AttributeData locked)
+    {
+        var served = action.GetAttributes().SelectMany(GetHttpMethods).ToList();
+        return served.Count > 0 && !served.Exists(method => LockingTypes.AppliesTo(locked, method));
+    }
+
+    private static IEnumerable<string> GetHttpMethods(AttributeData attribute)
+    {
+        if (!EndpointTypes.IsMvcAttribute(attribute, "AcceptVerbsAttribute"))
+            return HttpMethods.Where(method => EndpointTypes.IsMvcAttribute(attribute, $"Http{method}Attribute"));
+
+        return attribute.ConstructorArguments
+            .Where(argument => !argument.IsNull)
+            .SelectMany(argument => argument.Kind is TypedConstantKind.Array ? argument.Values : [argument])
+            .Select(method => method.Value)
+            .OfType<string>();
     }
 
     private static bool HasMvcAttribute(ISymbol symbol, string name) => symbol.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, name));

@@ -65,6 +65,21 @@ public sealed class ActionTests
         """);
 
     [Fact]
+    public Task Controller_lock_is_not_checked_for_an_action_that_Methods_excludes() => Verify.DiagnosticsAsync(
+        """
+        [Route("orders")]
+        [Locked("order:{id}", Methods = ["put", "DELETE"])]
+        public class OrdersController : ControllerBase
+        {
+            [HttpGet] public string List() => "";
+            [AcceptVerbs("POST", "PATCH")] public string Create() => "";
+            [HttpPost("all"), HttpPut("all")] public string {|RL0002:ReplaceAll|}() => "";
+            [AcceptVerbs("DELETE")] public string {|RL0002:DeleteAll|}() => "";
+            [Route("any")] public string {|RL0002:Any|}() => "";
+        }
+        """);
+
+    [Fact]
     public Task Controller_lock_is_checked_for_each_action_that_does_not_override_it() => Verify.DiagnosticsAsync(
         """
         [Route("orders")]
