@@ -84,8 +84,11 @@ public sealed class AddRedisLocksSetupTests
     }
 
     [Fact]
-    public async Task A_service_method_with_the_template_of_an_endpoint_is_logged_and_the_application_starts()
+    public async Task A_service_method_with_the_template_of_an_endpoint_is_logged_until_its_lock_is_moved()
     {
+        const string Message = "Orders.PayAsync is [Locked], but the attribute has no effect on a service. "
+            + "Move it to the endpoint or the request, or acquire the lock with ILockProvider.";
+        const string UnlockedService = "public class Orders { public Task PayAsync() => Work.Run(); }";
         var shop = Shop with
         {
             Services = ".AddScoped<Orders>()",
@@ -93,10 +96,34 @@ public sealed class AddRedisLocksSetupTests
             Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
         };
 
-        var output = await shop.RunAsync();
+        await shop.ShouldBeLockedAndLogAsync(eventId: 27, Message);
 
-        output.ShouldContain("Orders.PayAsync is [Locked], but the attribute has no effect on a service.");
-        output.ShouldEndWith(ApplicationRuns.RanOnce);
+        var lockedByEndpoint = shop with { Types = UnlockedService };
+        await lockedByEndpoint.ShouldBeLockedAsync();
+
+        var lockedByRequest = WithRequest with
+        {
+            Services = shop.Services + WithRequest.Services,
+            Types = $$"""
+                {{UnlockedService}}
+                [Locked("a")] public record Pay(int Id) : IRequest;
+                public class Handler(Orders orders) : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => orders.PayAsync(); }
+                """,
+        };
+        await lockedByRequest.ShouldBeLockedAsync();
+
+        // The endpoint must not keep its attribute, because the lock isn't reentrant.
+        var lockedByProvider = shop with
+        {
+            Pipeline = """app.MapPost("/", (Orders orders) => orders.PayAsync());""",
+            Types = """
+                public class Orders(ILockProvider locks)
+                {
+                    public async Task PayAsync() { await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero); await Work.Run(); }
+                }
+                """,
+        };
+        await lockedByProvider.ShouldBeLockedAsync();
     }
 
     [Theory]

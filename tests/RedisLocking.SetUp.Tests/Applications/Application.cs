@@ -29,6 +29,12 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>Gets a value indicating whether the process runs without ICU.</summary>
     public bool HasInvariantGlobalization { get; init; }
 
+    /// <summary>Gets a value indicating whether the runtime reports that it can't generate code, as it does with native AOT.</summary>
+    public bool DisablesDynamicCode { get; init; }
+
+    /// <summary>Gets the expression that creates the content of each request.</summary>
+    public string Content { get; init; } = "null";
+
     public string Source => $$"""
         using System;
         using System.Linq;
@@ -72,7 +78,7 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
         {
             public static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "Idempotency-Key", "one" } } };
             public static int Runs, Duplicate;
-            public static async Task<int> Send() => (int)(await Http.PostAsync("/", null)).StatusCode;
+            public static async Task<int> Send() => (int)(await Http.PostAsync("/", {{Content}})).StatusCode;
             public static async Task Run() { if (++Runs == 1) Duplicate = await Send(); }
         }
         {{Types}}

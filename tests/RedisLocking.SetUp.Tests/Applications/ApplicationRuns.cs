@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using System.Text.Json.Nodes;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -44,7 +45,7 @@ internal static class ApplicationRuns
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
             CompileLibrary(application)?.Emit(Path.Combine(folder, "Library.dll")).Success.ShouldBeTrue();
-            File.Copy(Path.ChangeExtension(TestAssembly.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
+            WriteRuntimeConfig(application, folder);
             var paths = GetLibraries(application).Select(library => library.FilePath!);
             foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
@@ -72,6 +73,15 @@ internal static class ApplicationRuns
         (await application.GetWarningsAsync()).ShouldBeEmpty();
     }
 
+    /// <summary>Asserts that the handler runs once, and that the event is logged with the message.</summary>
+    public static async Task ShouldBeLockedAndLogAsync(this Application application, int eventId, string message)
+    {
+        var log = await application.RunAsync();
+        log.ShouldEndWith(RanOnce, customMessage: log);
+        log.ShouldContain($"[{eventId}]", customMessage: log);
+        log.ShouldContain(message, Case.Sensitive, log);
+    }
+
     public static async Task ShouldNotStartAsync(this Application application, string remedy)
     {
         var result = (await application.RunAsync()).Split('\n')[^1];
@@ -84,6 +94,14 @@ internal static class ApplicationRuns
         var log = await application.RunAsync();
         log.ShouldEndWith("first: 500, duplicate: 0, runs: 0");
         log.ShouldContain(remedy);
+    }
+
+    private static void WriteRuntimeConfig(Application application, string folder)
+    {
+        var config = JsonNode.Parse(File.ReadAllText(Path.ChangeExtension(TestAssembly.Location, "runtimeconfig.json")))!;
+        if (application.DisablesDynamicCode)
+            config["runtimeOptions"]!["configProperties"]!["System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported"] = false;
+        File.WriteAllText(Path.Combine(folder, $"{application.Name}.runtimeconfig.json"), config.ToJsonString());
     }
 
     private static IEnumerable<PortableExecutableReference> GetLibraries(Application application) =>
