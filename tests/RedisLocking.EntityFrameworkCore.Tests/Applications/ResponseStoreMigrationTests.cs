@@ -15,7 +15,7 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
     private int _payments;
 
     [Fact]
-    public async Task Response_stored_in_Redis_is_still_replayed_and_removing_the_database_store_logs_a_warning()
+    public async Task Response_stored_in_Redis_is_still_replayed_and_removing_the_database_store_logs_a_warning_until_it_is_restored()
     {
         await using var redis = await RedisServer.StartAsync();
 
@@ -35,8 +35,17 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
         _log.CountEvent(ResponseStoreRemovedEventId).ShouldBe(0);
 
         // Fencing is removed again, so the responses in the database can no longer be replayed.
-        await using var after = await StartAsync(redis, hasFencing: false);
-        await Eventually.BecomesTrueAsync(() => _log.CountEvent(ResponseStoreRemovedEventId) == 1, "the warning is logged at startup");
+        await using (await StartAsync(redis, hasFencing: false))
+        {
+            await Eventually.BecomesTrueAsync(() => _log.CountEvent(ResponseStoreRemovedEventId) == 1, "the warning is logged at startup");
+            await Eventually.BecomesTrueAsync(async () => !await HasMarkerAsync(redis), "the application has expired the marker");
+        }
+
+        // The warning recommends the previous store. The startup check writes the marker last, so it can't log the warning after that.
+        await using var restored = await StartAsync(redis, hasFencing: true);
+        (await PayAsync(restored, "second")).ShouldBe("payment 2");
+        await Eventually.BecomesTrueAsync(() => HasMarkerAsync(redis), "the application has written its marker again");
+        _log.CountEvent(ResponseStoreRemovedEventId).ShouldBe(1);
     }
 
     // The marker is the only key with a TTL of months.
