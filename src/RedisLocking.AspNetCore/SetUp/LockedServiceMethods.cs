@@ -36,7 +36,7 @@ internal sealed class LockedServiceMethods(IServiceCollection registrations)
                where method.Member is MethodInfo && locks.Any(method.HasTemplatesOf)
                where !handlers.Any(handler => IsSameMethod(handler, method))
                where !ApplicationReaders.AreDeclared(AttributePlaces.Services)
-               select method.ErrorMessage;
+               select $"{method.ErrorMessage} If the calling endpoint already has this lock, only remove the attribute from the method.";
     }
 
     private static IEnumerable<MethodInfo> GetHandlers(object metadata) => metadata switch

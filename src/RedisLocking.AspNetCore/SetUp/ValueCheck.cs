@@ -117,9 +117,10 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         if (FastEndpoint.Find(endpoint) is null)
             return "Add the value to the handler's parameters or model, with a type that overrides ToString, or lock a message that the handler sends";
 
+        const string lockedCommand = "a command that the handler sends, with command middleware that calls IMessageLocks.RunAsync";
         return endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is null
-            ? "Lock a command that the handler sends"
-            : "Add a property for the value to the request class, or lock a command that the handler sends";
+            ? $"Lock {lockedCommand}"
+            : $"Add a property for the value to the request class, or lock {lockedCommand}";
     }
 
     private List<Template> GetTemplates(Endpoint endpoint)

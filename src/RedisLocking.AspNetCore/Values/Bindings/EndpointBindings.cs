@@ -51,7 +51,12 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
             if (endpoint.Metadata.GetMetadata<RequestClassLockMetadata>() is not { Request: var request })
                 return null;
             if (endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is null)
-                throw new FormatException($"The properties of {request.Name} cannot be read here. Put [Locked] on the endpoint class instead.");
+            {
+                throw new FormatException(
+                    $"The properties of {request.Name} cannot be read here. Put [Locked] on the endpoint class instead. "
+                    + "For a value in the JSON body, add the source to its placeholder, as in {body:Id}.");
+            }
+
             return request;
         }
     }
