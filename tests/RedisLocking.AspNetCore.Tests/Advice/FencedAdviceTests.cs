@@ -13,7 +13,7 @@ public sealed class FencedAdviceTests
     private static readonly Dictionary<string, Action<RouteHandlerBuilder>> InvalidSettings = new()
     {
         ["add [Locked] or [Idempotent]"] = _ => { },
-        ["remove one of the attributes"] = endpoint => endpoint.RequireLock(Name).WithMetadata(new FencedAttribute("audit")),
+        ["remove one of the attributes"] = endpoint => endpoint.RequireLock(Name).WithMetadata(new RecordedFenceAttribute("audit")),
         ["use a policy that rejects requests"] = endpoint => endpoint.RequireLock(Name, new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
         ["use a mutex or a write lock"] = endpoint => endpoint.RequireLock(Name, new LockPolicy { Permits = 2 }),
     };

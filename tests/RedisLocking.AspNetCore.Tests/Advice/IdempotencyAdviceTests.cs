@@ -3,7 +3,6 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.TestSupport;
 using static RedisLocking.AspNetCore.Tests.Advice.AdviceScenario;
 
 namespace RedisLocking.AspNetCore.Tests.Advice;
