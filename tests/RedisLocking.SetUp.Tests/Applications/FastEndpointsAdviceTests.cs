@@ -77,21 +77,22 @@ public sealed class FastEndpointsAdviceTests
     }
 
     private static Application CreateShop(
-        string endpointAttribute = "", string requestAttribute = "", string route = "/", string property = "Id", string work = "Work.Run()") => new()
-    {
-        Directives = "using FastEndpoints;",
-        Builder = """builder.AddRedisLocks(); builder.Configuration["Logging:LogLevel:*EndpointCheck"] = "Information";""",
-        Content = "System.Net.Http.Json.JsonContent.Create(new { Id = 7 })",
-        Provider = ".AddInMemoryLocking()",
-        Services = ".AddFastEndpoints()",
-        Pipeline = "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)));",
-        Types = $$"""
-            {{requestAttribute}} public class Order { public int {{property}} { get; set; } }
-            {{endpointAttribute}} public class Pay : Endpoint<Order>
-            {
-                public override void Configure() { Post("{{route}}"); AllowAnonymous(); }
-                public override async Task HandleAsync(Order order, CancellationToken ct) { await {{work}}; await Send.OkAsync(); }
-            }
-            """,
-    };
+        string endpointAttribute = "", string requestAttribute = "", string route = "/", string property = "Id", string work = "Work.Run()") =>
+        new()
+        {
+            Directives = "using FastEndpoints;",
+            Builder = """builder.AddRedisLocks(); builder.Configuration["Logging:LogLevel:*EndpointCheck"] = "Information";""",
+            Content = "System.Net.Http.Json.JsonContent.Create(new { Id = 7 })",
+            Provider = ".AddInMemoryLocking()",
+            Services = ".AddFastEndpoints()",
+            Pipeline = "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)));",
+            Types = $$"""
+                {{requestAttribute}} public class Order { public int {{property}} { get; set; } }
+                {{endpointAttribute}} public class Pay : Endpoint<Order>
+                {
+                    public override void Configure() { Post("{{route}}"); AllowAnonymous(); }
+                    public override async Task HandleAsync(Order order, CancellationToken ct) { await {{work}}; await Send.OkAsync(); }
+                }
+                """,
+        };
 }
