@@ -45,6 +45,13 @@ internal sealed class RaceRunner : IAsyncDisposable
         await runner._observer.Database.EnsureCreatedAsync();
         await runner._observer.Database.OpenConnectionAsync();
         Drivers.DisableDiskSync(runner._observer.Database.GetDbConnection());
+        if (provider == Provider.PostgreSql)
+        {
+            // Autovacuum locks a table exclusively to truncate it, which would fail even a plain query, because the test connections don't wait.
+            await runner._observer.Database.ExecuteSqlRawAsync(
+                "ALTER TABLE products SET (vacuum_truncate = false); ALTER TABLE lock_fence SET (vacuum_truncate = false)");
+        }
+
         return runner;
     }
 
