@@ -26,16 +26,6 @@ internal sealed class PipelineRegistration(Type serviceType, Type outermostType)
             services.Insert(0, ServiceDescriptor.Transient(behavior, outermostType.MakeGenericType(behavior.GenericTypeArguments)));
     }
 
-    /// <summary>Replaces the guards with the open generic behavior, unless that behavior is already registered.</summary>
-    public void EnsureOpenBehavior(IServiceCollection services)
-    {
-        if (HasOpenBehavior(services, outermostType))
-            return;
-
-        Remove(services);
-        services.Insert(0, CreateOpenBehavior());
-    }
-
     /// <summary>Adds the behaviors that acquire the locks in a service provider that the application builds before the host.</summary>
     public void AddTemporaryBehaviors(IServiceCollection services)
     {

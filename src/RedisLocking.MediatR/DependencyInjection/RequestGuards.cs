@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Pipeline;
@@ -37,17 +36,22 @@ internal static class RequestGuards
     }
 
     /// <summary>
-    /// Covers generic requests in a test without a host. <c>AttributeGuards</c> calls this method by reflection for <c>AddTestLocking</c>, which
-    /// follows the application's registrations.
+    /// Adds a guard for each generic locked request that has a registered handler. <c>AttributeGuards</c> calls this method by reflection for
+    /// <c>AddTestLocking</c> in a test without a host.
     /// </summary>
     public static void AddForGenericRequests(IServiceCollection services)
     {
-        var genericTypes = LoadedTypes.GetLockCandidates().Where(static type => type is { IsGenericTypeDefinition: true, IsAbstract: false });
-        if (!genericTypes.Any(static type => type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR") && type.HasLock()))
-            return;
-
+        var guarded = services
+            .Where(static service => service.IsImplementedByAny(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>)))
+            .Select(static service => service.ServiceType)
+            .ToHashSet();
+        var behaviors = services.GetHandledRequests()
+            .Where(static request => request.IsGenericType)
+            .SelectMany(RegisteredRequest.GetBehaviorServiceTypes)
+            .Where(behavior => !guarded.Contains(behavior) && !guarded.Contains(behavior.GetGenericTypeDefinition()))
+            .ToHashSet();
         foreach (var pipeline in PipelineRegistration.All)
-            pipeline.EnsureOpenBehavior(services);
+            pipeline.AddGuards(services, behaviors);
     }
 
     /// <summary>Replaces the guards of individual request types with open generic behaviors, which acquire the lock if no other behavior does.</summary>
@@ -73,6 +77,12 @@ internal static class RequestGuards
                 pipeline.AddTemporaryBehaviors(services);
         }
     }
+
+    /// <summary>Returns the request type of each registered handler that isn't an open generic type.</summary>
+    public static IEnumerable<Type> GetHandledRequests(this IServiceCollection services) => services
+        .Select(static service => service.ServiceType)
+        .Where(static serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)
+        .Select(static handler => handler.GenericTypeArguments[0]);
 
     /// <summary>Returns whether the service is implemented by one of the specified generic type definitions.</summary>
     public static bool IsImplementedByAny(this ServiceDescriptor service, params Type[] definitions) =>

@@ -29,10 +29,7 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
         var remedy = RecommendedSetUp.IsRegistered(services)
             ? "If you remove pipeline behaviors, remove only your own, or call AddRedisLocks afterward."
             : UnenforcedAttributeUsage.SetupRemedy;
-        var unguardedAttributes = registrations
-            .Select(service => service.ServiceType)
-            .Where(serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)
-            .Select(handler => handler.GenericTypeArguments[0])
+        var unguardedAttributes = registrations.GetHandledRequests()
             .Where(request => !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded))
             .Select(request => UnenforcedAttributeUsage.ForRequest(request, remedy));
         UnenforcedAttributeUsage.ThrowIfUnenforced(services, unguardedAttributes);

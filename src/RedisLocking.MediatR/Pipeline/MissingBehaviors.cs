@@ -37,12 +37,10 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
     public bool CapturesSenderScope(Type request) => createsMissingBehavior || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
 
-    // A guard is an OutermostBehavior that is registered for one specific request type, or for all types by AddTestLocking.
-    private bool HasGuard(Type behavior)
-    {
-        var guard = typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments);
-        return registrations.Any(service => service.ImplementationType == guard || service.ImplementationType == typeof(OutermostBehavior<,>));
-    }
+    // A guard is an OutermostBehavior that is registered for one specific request type.
+    private bool HasGuard(Type behavior) =>
+        registrations.Any(service =>
+            service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments));
 
     private TLocking? CreateIfMissing<TBehavior, TLocking>(IServiceProvider scope, Action<IEnumerable<object>>? onFirstUse)
         where TLocking : class, TBehavior
