@@ -106,6 +106,8 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
                 "does not add this behavior if it finds the one that AddRedisLocks has registered; use TryAddEnumerable",
             "Replace" when FindsLockingBehavior(call, name) =>
                 "can remove the behavior that AddRedisLocks has registered instead of yours; remove your registration explicitly, and then call Add",
+            "RemoveAll" when FindBehaviorInterface(call) is { IsUnboundGenericType: true } && FindsLockingBehavior(call, name) =>
+                "also removes the behavior that acquires the locks; call AddRedisLocks after this call",
             "Decorate" or "TryDecorate" when DecoratesGuard(call, name) =>
                 "also wraps a temporary behavior of AddRedisLocks, so a request can conflict with its own lock; call AddRedisLocks after this call",
             _ => null,

@@ -76,6 +76,8 @@ public sealed class BehaviorRegistrationTests
     [InlineData("services.AddRedisLocks();" + BuildEarly, 1)]
     [InlineData($"new HostBuilder().ConfigureServices(host => {{ host.AddRedisLocks(); host.{TryAddOpen} }});", 1)]
     [InlineData($"services.AddRedisLocks(); services.{TryAddOpen}", 0)]
+    [InlineData("new ServiceCollection().AddRedisLocks().RemoveAll(typeof(IPipelineBehavior<,>));", 1)]
+    [InlineData("new ServiceCollection().RemoveAll(typeof(IPipelineBehavior<,>)).AddRedisLocks();", 0)]
     [InlineData(BuildEarly + AddLocks, 0)]
     [InlineData("new ServiceCollection().AddRedisLocks().BuildServiceProvider();", 0)]
     [InlineData("services.AddMediatR(cfg => cfg.AddOpenBehavior(typeof(Open<,>)));" + AddLocks + BuildEarly, 0)]
