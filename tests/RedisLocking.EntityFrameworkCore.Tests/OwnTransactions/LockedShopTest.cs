@@ -8,6 +8,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 /// <summary>The base class for tests of an application that sends locked messages, by default without <c>[Fenced]</c>.</summary>
 public abstract class LockedShopTest(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
+    private static readonly SemaphoreSlim SessionListGate = new(1);
+
     private readonly LockLeaseAccessor _leaseAccessor = new();
 
     protected RecordedLog Log { get; } = new(LogLevel.Warning);
@@ -61,7 +63,7 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     private async Task<bool> IsAnySessionBlockedAsync()
     {
-        // InnoDB refreshes its list of transactions only if the list hasn't been read for 100 ms.
+        // InnoDB refreshes its list of transactions only if the list hasn't been read for 100 ms, so parallel tests must take turns.
         const string MySqlQuery =
             """
             DO SLEEP(0.15);
@@ -70,7 +72,15 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
             """;
         const string PostgreSqlQuery = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
         await using var observer = Database.NewShop();
-        return await TestDatabase.ExecuteScalarAsync(observer, Database.IsMySql ? MySqlQuery : PostgreSqlQuery) is not null;
+        await SessionListGate.WaitAsync();
+        try
+        {
+            return await TestDatabase.ExecuteScalarAsync(observer, Database.IsMySql ? MySqlQuery : PostgreSqlQuery) is not null;
+        }
+        finally
+        {
+            SessionListGate.Release();
+        }
     }
 
     [Locked("product:{Id}")]
