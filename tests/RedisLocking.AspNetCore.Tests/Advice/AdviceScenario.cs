@@ -38,6 +38,7 @@ internal sealed record AdviceScenario(string Advice, Action<WebApplication, bool
     {
         services.AddSingleton<FakeLockProvider>();
         services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<FakeLockProvider>().ResponseStore));
+        services.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
         if (storesResponses)
             services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
     }
