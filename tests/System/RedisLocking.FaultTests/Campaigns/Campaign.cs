@@ -133,9 +133,17 @@ internal sealed class Campaign
         var started = Clock.Now;
         while (true)
         {
-            var leftovers = await FindLeftoverKeysAsync();
-            if (leftovers.Count == 0 || Clock.Now - started > CleanupTimeout)
-                return leftovers;
+            try
+            {
+                var leftovers = await FindLeftoverKeysAsync();
+                if (leftovers.Count == 0 || Clock.Now - started > CleanupTimeout)
+                    return leftovers;
+            }
+            catch (IOException) when (Clock.Now - started <= CleanupTimeout)
+            {
+                // Sentinel disconnects all clients of a server whose role it changes.
+            }
+
             await Task.Delay(CleanupPollInterval);
         }
     }
