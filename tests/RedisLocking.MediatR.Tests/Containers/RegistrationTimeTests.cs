@@ -48,32 +48,6 @@ public sealed class RegistrationTimeTests
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task AddTestLocking_without_a_host_locks_a_generic_request_and_preserves_later_changes(bool hasOpenBehavior)
-    {
-        foreach (var change in Changes)
-        {
-            await using var reference = Build(change, addsLocks: false);
-            await using var provider = Build(change, addsLocks: true);
-
-            var expected = await PipelineTrace.SendAsync(reference, new GenericRequest<int>(1));
-            (await PipelineTrace.SendAsync(provider, new GenericRequest<int>(1))).ShouldBe(expected.Select(step => (step.Step, true)));
-        }
-
-        ServiceProvider Build(Action<IServiceCollection> change, bool addsLocks)
-        {
-            var services = AddApplication(new ServiceCollection());
-            if (hasOpenBehavior)
-                services.AddTransient(OpenBehavior, typeof(Added<,>));
-            if (addsLocks)
-                services.AddTestLocking();
-            change(services);
-            return services.BuildServiceProvider();
-        }
-    }
-
     [Fact]
     public async Task Early_provider_locks_all_requests_if_an_open_behavior_precedes_AddRedisLocks()
     {

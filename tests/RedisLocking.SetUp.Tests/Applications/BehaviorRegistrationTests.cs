@@ -87,12 +87,16 @@ public sealed class BehaviorRegistrationTests
     public async Task RL0013_is_reported_only_if_the_call_conflicts_with_AddRedisLocks(string setup, int expectedCount) =>
         (await CreateShop(setup).GetWarningsAsync()).ShouldBe(Enumerable.Repeat("RL0013", expectedCount));
 
-    [Fact]
-    public async Task AddTestLocking_locks_a_generic_request_without_a_host()
+    [Theory]
+    [InlineData("", "")]
+    [InlineData($"services.{TryAddOpen}", "Open`2 ")]
+    [InlineData("services.Replace(ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(Open<,>)));", "Open`2 ")]
+    [InlineData("services.RemoveAll(typeof(IPipelineBehavior<,>));", "")]
+    public async Task AddTestLocking_locks_a_generic_request_without_a_host(string laterChange, string behaviorOutput)
     {
-        var fixture = CreateShop($"services = new ServiceCollection(); {AddMediatR} services.AddTestLocking(); {BuildEarly}", "Archive<int>");
+        var fixture = CreateShop($"services = new ServiceCollection(); {AddMediatR} services.AddTestLocking(); {laterChange} {BuildEarly}", "Archive<int>");
 
-        (await fixture.RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+        (await fixture.RunAsync()).ShouldBe(behaviorOutput + ApplicationRuns.RanOnce);
     }
 
     [Fact]
