@@ -18,7 +18,9 @@ internal static class RequestOperations
     private static async Task PostTwiceAsync(Trial trial, string path, StepKind kind)
     {
         await PostAsync(trial, path, kind);
-        await PostAsync(trial, path, StepKind.Guaranteed);
+
+        // If the duplicate arrives before the first request has released its key, it reads the stored response without waiting through an outage.
+        await PostAsync(trial, path, StepKind.Immediate);
     }
 
     private static async Task PostAsync(Trial trial, string path, StepKind kind) =>
