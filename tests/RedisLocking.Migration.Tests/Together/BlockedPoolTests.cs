@@ -40,8 +40,8 @@ public sealed class BlockedPoolTests
         }
 
         lostAt.Keys.ShouldBe(leaseNames, ignoreOrder: true);
-        TimeProvider.System.GetElapsedTime(expiredAt[0], lostAt["mutex"]).ShouldBeLessThan(pauses.GetLongestPause());
-        TimeProvider.System.GetElapsedTime(expiredAt[1], lostAt["redlock"]).ShouldBeLessThan(pauses.GetLongestPause());
+        TimeProvider.System.GetElapsedTime(expiredAt[0], lostAt["mutex"]).ShouldBeLessThan(pauses.GetMaxPause());
+        TimeProvider.System.GetElapsedTime(expiredAt[1], lostAt["redlock"]).ShouldBeLessThan(pauses.GetMaxPause());
     }
 
     private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)

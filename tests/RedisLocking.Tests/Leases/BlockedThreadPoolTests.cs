@@ -58,7 +58,7 @@ public sealed class BlockedThreadPoolTests
             lostAt[name] = long.Parse(at, CultureInfo.InvariantCulture);
         }
         foreach (var (name, at) in acquiredAt)
-            TimeProvider.System.GetElapsedTime(at, lostAt[name]).ShouldBeLessThan(pauses.GetLongestPause(), name);
+            TimeProvider.System.GetElapsedTime(at, lostAt[name]).ShouldBeLessThan(pauses.GetMaxPause(), name);
     }
 
     private static Task<WorkerProcess> StartAsync(RedisServer server, string client) =>

@@ -35,7 +35,7 @@ public sealed class LossTimingTests
             await server.KillAsync();
         try
         {
-            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(remainingTtl + pauses.GetLongestPause());
+            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(remainingTtl + pauses.GetMaxPause());
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally

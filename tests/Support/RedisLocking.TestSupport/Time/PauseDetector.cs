@@ -15,19 +15,19 @@ public sealed class PauseDetector : IDisposable
 
     private readonly Lock _gate = new();
     private readonly Stopwatch _sinceLastSample = Stopwatch.StartNew();
-    private TimeSpan _longestPause;
+    private TimeSpan _maxPause;
     private volatile bool _isDisposed;
 
-    // A dedicated thread doesn't mistake a blocked thread pool for a pause.
+    // Use a dedicated thread, so that a blocked thread pool isn't counted as a pause.
     public PauseDetector() => new Thread(SampleUntilDisposed) { IsBackground = true }.Start();
 
     /// <summary>Returns the longest pause so far, or zero if there was none.</summary>
-    public TimeSpan GetLongestPause()
+    public TimeSpan GetMaxPause()
     {
         // After a pause, the caller might resume before the sampling thread does.
         Sample();
         lock (_gate)
-            return _longestPause;
+            return _maxPause;
     }
 
     public void Dispose() => _isDisposed = true;
@@ -47,8 +47,8 @@ public sealed class PauseDetector : IDisposable
         {
             var gap = _sinceLastSample.Elapsed;
             _sinceLastSample.Restart();
-            if (gap >= MinPause && gap > _longestPause)
-                _longestPause = gap;
+            if (gap >= MinPause && gap > _maxPause)
+                _maxPause = gap;
         }
     }
 }

@@ -27,7 +27,7 @@ public sealed class LossTests
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetLongestPause());
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetMaxPause());
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("Stopping the command.");
@@ -46,7 +46,7 @@ public sealed class LossTests
         redis.Pause();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetLongestPause());
+        stopwatch.Elapsed.ShouldBeLessThan(Ttl + pauses.GetMaxPause());
         redis.Resume();
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
@@ -66,7 +66,7 @@ public sealed class LossTests
         await redis.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child have exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(LongTtl + pauses.GetLongestPause());
+        stopwatch.Elapsed.ShouldBeLessThan(LongTtl + pauses.GetMaxPause());
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("killed because it did not exit in time (137)");

@@ -165,7 +165,7 @@ public sealed class ServiceTests : IAsyncLifetime
         await service.KillAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
-        stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6) + pauses.GetLongestPause());
+        stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6) + pauses.GetMaxPause());
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
