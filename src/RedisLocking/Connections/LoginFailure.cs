@@ -12,7 +12,7 @@ namespace RedisLocking.Connections;
 internal static class LoginFailure
 {
     /// <summary>The message for when Redis accepts the login, but rejects the command with which the client tests the connection.</summary>
-    public const string HandshakeRejected = "the Redis user lacks a permission, +@connection, without which no client can connect";
+    public const string HandshakeRejected = $"{FailurePhrases.MissingPermission}, +@connection, without which no client can connect";
 
     // The client completes its connection attempt just before it records the failure, so the failure must be polled for. The interval is in real
     // time, because an injected clock might be frozen.

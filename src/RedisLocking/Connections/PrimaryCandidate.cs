@@ -62,7 +62,7 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
         catch (Exception error)
         {
             if (error is RedisServerException && error.Message.StartsWith("NOPERM", StringComparison.Ordinal))
-                RejectionReason = $"the Redis user lacks a permission, +info; Redis replied '{error.Message}'";
+                RejectionReason = $"{FailurePhrases.MissingPermission}, +info{FailurePhrases.ReplySeparator} '{error.Message}'";
             return false;
         }
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Connections;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -50,7 +51,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         if (acknowledgment.Replicas < _requiredReplicas)
         {
             throw CreateFailure(string.Create(
-                CultureInfo.InvariantCulture, $"only {acknowledgment.Replicas} of {_requiredReplicas} replicas acknowledged it within {_waitMilliseconds} ms"));
+                CultureInfo.InvariantCulture,
+                $"only {acknowledgment.Replicas} of {_requiredReplicas} {FailurePhrases.Unacknowledged} {_waitMilliseconds} ms"));
         }
     }
 

@@ -146,7 +146,6 @@ internal static partial class ServerErrors
         _ => Describe(error.Message, script),
     };
 
-    // "redislock doctor" matches phrases of these messages. See its TrialFailure and FailoverTrials classes.
     private static string Describe(string error, RedisScript? script = null)
     {
         if (error.StartsWith(LayoutPrefix, StringComparison.Ordinal))
@@ -154,7 +153,7 @@ internal static partial class ServerErrors
         if (FindRemainingHoldOff(error) is { } remaining)
         {
             var seconds = remaining.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
-            return $"the server was started, emptied or promoted, and grants nothing for another {seconds} s, "
+            return $"the server was started, emptied or promoted, and {FailurePhrases.HoldOff} {seconds} s, "
                 + "because previous holders might still use their locks";
         }
 
@@ -169,7 +168,7 @@ internal static partial class ServerErrors
             var lineNumber = int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture);
             return script?.GetSourceLocation(lineNumber) ?? match.Value;
         });
-        return advice is null ? $"Redis replied '{reply}'" : $"{advice}; Redis replied '{reply}'";
+        return advice is null ? $"Redis replied '{reply}'" : $"{advice}{FailurePhrases.ReplySeparator} '{reply}'";
     }
 
     private static string? FindAdvice(string error)
@@ -181,7 +180,7 @@ internal static partial class ServerErrors
         if (IsMissingPermission(error))
         {
             var permission = RejectedCommand.Find(error) is { } command ? $", +{command}" : "";
-            return $"the Redis user lacks a permission{permission} (docs/redis.md lists the required permissions)";
+            return $"{FailurePhrases.MissingPermission}{permission} (docs/redis.md lists the required permissions)";
         }
 
         if (Mentions(NotInScriptsPhrase))
@@ -193,12 +192,12 @@ internal static partial class ServerErrors
         if (Mentions("READONLY"))
             return "the server is a replica and rejects writes: connect to the primary, or to the Sentinels with serviceName=…";
         if (Mentions("NOREPLICAS"))
-            return "the primary has fewer replicas than min-replicas-to-write and rejects writes";
+            return $"{FailurePhrases.TooFewReplicas} and rejects writes";
         if (OutOfMemoryRegex().IsMatch(error))
-            return "Redis has reached its maxmemory: raise it, or delete data that is no longer needed";
+            return $"{FailurePhrases.OutOfMemory}: raise it, or delete data that is no longer needed";
         if (Mentions("non deterministic commands"))
             return "Redis has the setting 'lua-replicate-commands no', which prevents acquiring locks: set it to yes, the default";
-        return Mentions("MISCONF") ? "Redis cannot persist and rejects writes: check its disk and its log" : null;
+        return Mentions("MISCONF") ? $"{FailurePhrases.CannotPersist} and rejects writes: check its disk and its log" : null;
 
         bool Mentions(string phrase) => error.Contains(phrase, StringComparison.Ordinal);
     }

@@ -1,3 +1,5 @@
+using RedisLocking.Connections;
+
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>Tests the options that protect locks during a failover or a restart.</summary>
@@ -7,10 +9,6 @@ internal sealed class FailoverTrials(Sandbox sandbox)
 
     // The minimum allowed value of RestartHoldOff.
     private static readonly TimeSpan HoldOff = TimeSpan.FromSeconds(1);
-
-    // These phrases must match the library's exception messages.
-    private const string UnacknowledgedPhrase = "replicas acknowledged it within";
-    private const string HoldOffPhrase = "grants nothing for another";
 
     private RedisLockProvider? _providerWithAcks;
 
@@ -27,7 +25,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             {
                 await using var lease = await _providerWithAcks.Mutex(sandbox.RegisterLockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
             }
-            catch (LockUnavailableException rejection) when (rejection.Message.Contains(UnacknowledgedPhrase, StringComparison.Ordinal))
+            catch (LockUnavailableException rejection) when (rejection.Message.Contains(FailurePhrases.Unacknowledged, StringComparison.Ordinal))
             {
                 lateCount++;
             }
@@ -57,7 +55,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             await using var early = await Expect.AcquiredAsync(mutex, cancellationToken);
             throw new InvalidOperationException("The server did not apply the restart hold-off.");
         }
-        catch (LockUnavailableException rejection) when (rejection.Message.Contains(HoldOffPhrase, StringComparison.Ordinal))
+        catch (LockUnavailableException rejection) when (rejection.Message.Contains(FailurePhrases.HoldOff, StringComparison.Ordinal))
         {
             // Wait 10% longer, because the server measures the hold-off with a different clock.
             await Task.Delay(HoldOff * 1.1, sandbox.Clock, cancellationToken);

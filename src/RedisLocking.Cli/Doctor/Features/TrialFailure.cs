@@ -1,3 +1,4 @@
+using RedisLocking.Connections;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Cli.Doctor;
@@ -5,12 +6,11 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Converts the exception of a feature test to a verdict with advice.</summary>
 internal static class TrialFailure
 {
-    // The phrases that identify a cause in the library's exception messages. They must match those messages.
     private static readonly (string Phrase, string Advice)[] Causes =
     [
-        ("Redis has reached its maxmemory", MemoryCheck.Advice),
-        ("the primary has fewer replicas than min-replicas-to-write", ReplicationCheck.TooFewReplicasAdvice),
-        ("Redis cannot persist", PersistenceCheck.FailedWritesAdvice),
+        (FailurePhrases.OutOfMemory, MemoryCheck.Advice),
+        (FailurePhrases.TooFewReplicas, ReplicationCheck.TooFewReplicasAdvice),
+        (FailurePhrases.CannotPersist, PersistenceCheck.FailedWritesAdvice),
     ];
 
     /// <summary>Returns the verdict for an exception.</summary>
@@ -20,10 +20,10 @@ internal static class TrialFailure
     {
         // The outer message adds only the name of a sandbox lock or entry, which means nothing to the user.
         var message = (error.InnerException as StoreFailure ?? error).Message;
-        if (message.Contains("the Redis user lacks a permission", StringComparison.Ordinal))
+        if (message.Contains(FailurePhrases.MissingPermission, StringComparison.Ordinal))
         {
             var status = isEssential ? Status.Failed : Status.Warning;
-            var withoutReply = message.Split("; Redis replied")[0];
+            var withoutReply = message.Split(FailurePhrases.ReplySeparator)[0];
             return new Verdict(status, Sentence.From(withoutReply), "See the check 'rights'.");
         }
 
