@@ -28,9 +28,7 @@ internal sealed class NativeDelete(KeySpace keys)
     private volatile Command? _command;
     private volatile bool _needsProbe = true;
     private int _callsToSkip;
-
-    // True while a probe runs. It stays true after a probe that might have broken the connection, which prevents further probes.
-    private bool _isProbing;
+    private ProbeState _probeState = ProbeState.Idle;
 
     // The commands to which a probe has received a reply, or is assumed to (EVAL), and the command that the probe sent last. Together, they show
     // whether an unsupported command might have caused a broken connection.
@@ -49,8 +47,8 @@ internal sealed class NativeDelete(KeySpace keys)
         if (!_needsProbe)
             return;
 
-        var wasProbing = Interlocked.Exchange(ref _isProbing, true);
-        if (!wasProbing)
+        var previousState = Interlocked.CompareExchange(ref _probeState, ProbeState.Running, ProbeState.Idle);
+        if (previousState == ProbeState.Idle)
             _ = RefreshAsync(client);
     }
 
@@ -109,7 +107,7 @@ internal sealed class NativeDelete(KeySpace keys)
             // probe.
         }
 
-        Volatile.Write(ref _isProbing, !canProbeAgain);
+        Interlocked.Exchange(ref _probeState, canProbeAgain ? ProbeState.Idle : ProbeState.Disabled);
     }
 
     /// <summary>Returns the compare-and-delete command that this client can use, or null if there's none.</summary>
@@ -142,6 +140,15 @@ internal sealed class NativeDelete(KeySpace keys)
         var reply = await client.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary).ConfigureAwait(false);
         _commandsWithReply.Add(command);
         return reply;
+    }
+
+    private enum ProbeState
+    {
+        Idle,
+        Running,
+
+        /// <summary>A probe might have broken the connection, so no further probe starts.</summary>
+        Disabled,
     }
 
     private sealed record Command(string Name, string? Condition)
