@@ -182,7 +182,7 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         return ValueTask.CompletedTask;
     }
 
-    private static bool IsLockOfProvider(TestLock testLock, TestStore store) => testLock.BelongsTo(store) && testLock.OnSessionLease is null;
+    private static bool IsLockOfProvider(TestLock testLock, TestStore store) => testLock.BelongsTo(store) && testLock.Session is null;
 
     private TestDetachedLease CreateDetachedLease(DetachedGrant grant) =>
         grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);

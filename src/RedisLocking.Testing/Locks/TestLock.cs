@@ -25,8 +25,8 @@ internal sealed class TestLock(
 
     public bool BelongsTo(TestStore other) => store == other;
 
-    /// <summary>Gets the delegate that is called for each lease if the lock belongs to a session; otherwise, null.</summary>
-    public Action<TestLease>? OnSessionLease => onSessionLease;
+    /// <summary>Gets the session whose <c>Mutex</c> method returned this lock, or null for any other lock.</summary>
+    public ILockSession? Session { get; init; }
 
     /// <summary>Wraps a lease of the in-memory provider, and registers it with the store and with the session, if any.</summary>
     public TestLease WrapLease(ILockLease granted)

@@ -20,7 +20,7 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
     public CancellationToken Lost => inner.Lost;
 
     public IDistributedLock Mutex(LockName name) =>
-        new TestLock(inner.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, TrackLease);
+        new TestLock(inner.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, TrackLease) { Session = this };
 
     public IElection Election(LockName name)
     {
@@ -73,8 +73,7 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
         }
     }
 
-    // A session passes its TrackLease method to its locks, so the target of that delegate identifies the session.
-    private static bool IsLockOfSession(TestLock testLock, TestSession session) => ReferenceEquals(testLock.OnSessionLease?.Target, session);
+    private static bool IsLockOfSession(TestLock testLock, TestSession session) => ReferenceEquals(testLock.Session, session);
 
     private void TrackLease(TestLease lease)
     {
