@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.AspNetCore.Problems;
 using RedisLocking.Optimistic;
@@ -12,10 +13,14 @@ public static class VersionedStoreAnswersServiceCollectionExtensions
     /// header, and otherwise in 409. <see cref="StmConflictException"/> results in 409, <see cref="StoreUnavailableException"/> in 503, and an
     /// invalid <c>If-Match</c> header in 400. Requires <c>app.UseExceptionHandler()</c>.
     /// </summary>
-    public static IServiceCollection AddVersionedStoreAnswers(this IServiceCollection services)
+    public static IServiceCollection AddVersionedStoreExceptionHandler(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
         ProblemPageFallback.Add(services);
         return services.AddProblemDetails().AddExceptionHandler<VersionExceptionHandler>();
     }
+
+    /// <summary>Calls <see cref="AddVersionedStoreExceptionHandler"/>. Use that method in new code.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddVersionedStoreAnswers(this IServiceCollection services) => services.AddVersionedStoreExceptionHandler();
 }
