@@ -16,22 +16,27 @@ public sealed class FencedStartupTests
 {
     private static readonly Dictionary<string, Action<WebApplication>> InvalidEndpoints = new()
     {
-        ["add [Locked] or [Idempotent]"] = app => app.MapPost("/", [Fenced] () => ""),
-        ["two different [Fenced]"] = app => app.MapGroup("").WithMetadata(new RecordedFenceAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
-        ["readers and the holders"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
-        ["of a semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
-        ["WhenUnavailable.Proceed"] = app => app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
-        ["without a guard"] = app =>
+        ["no lock or idempotency key"] = app => app.MapPost("/", [Fenced] () => ""),
+        ["conflicting attributes"] = app => app.MapGroup("").WithMetadata(new RecordedFenceAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
+        ["read lock"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
+        ["semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
+        ["lock that is skipped during an outage"] = app =>
+            app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["idempotency check that is skipped during an outage"] = app =>
             app.MapPost("/", [Fenced] () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
-        ["a SignalR hub"] = app => app.MapHub<Chat>("/chat"),
+        ["SignalR hub"] = app => app.MapHub<Chat>("/chat"),
     };
 
-    public static TheoryData<string> ExpectedErrors => [.. InvalidEndpoints.Keys];
-
     [Theory]
-    [MemberData(nameof(ExpectedErrors))]
-    public async Task Invalid_fenced_endpoint_fails_startup(string expectedError) =>
-        (await GetStartupErrorAsync(InvalidEndpoints[expectedError], services => services.AddSignalR())).ShouldContain(expectedError);
+    [InlineData("no lock or idempotency key", "add [Locked] or [Idempotent]")]
+    [InlineData("conflicting attributes", "two different [Fenced]")]
+    [InlineData("read lock", "readers and the holders")]
+    [InlineData("semaphore", "of a semaphore")]
+    [InlineData("lock that is skipped during an outage", "WhenUnavailable.Proceed")]
+    [InlineData("idempotency check that is skipped during an outage", "without a guard")]
+    [InlineData("SignalR hub", "a SignalR hub")]
+    public async Task Invalid_fenced_endpoint_fails_startup(string scenario, string expectedError) =>
+        (await GetStartupErrorAsync(InvalidEndpoints[scenario], services => services.AddSignalR())).ShouldContain(expectedError);
 
     [Theory]
     [InlineData(false)]
