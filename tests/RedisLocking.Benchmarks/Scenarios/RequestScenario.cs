@@ -17,7 +17,7 @@ internal sealed class RequestScenario : IScenario
 
     public string Name => "request";
 
-    public string Summary => "what a lock or an idempotency key adds to a request of ASP.NET Core";
+    public string Summary => "overhead of a lock or an idempotency key per ASP.NET Core request";
 
     public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(200);
 

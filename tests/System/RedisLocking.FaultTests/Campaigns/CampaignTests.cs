@@ -22,7 +22,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
         ["Sentinel"] = BadApplicationCode.Slow,
         ["Cluster"] = BadApplicationCode.Blocked,
         ["quorum"] = SilentConnections.BothWays,
-        ["no right to a channel"] = new LatePacketsAfterCut(),
+        ["no channel permissions"] = new LatePacketsAfterCut(),
     };
 
     // These faults put the provider under load, so each runs on only one topology. They replace faults that the seed would select.
@@ -30,7 +30,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     {
         ["memory only"] = new BacklogAndFlush(),
         ["AOF"] = new ClosedProvider(),
-        ["no right to a channel"] = ManyTtls.OnSlowNetwork,
+        ["no channel permissions"] = ManyTtls.OnSlowNetwork,
     };
 
     public static TheoryData<string> Topologies => [.. LastFaults.Keys];

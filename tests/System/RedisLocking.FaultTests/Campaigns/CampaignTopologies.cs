@@ -14,7 +14,7 @@ internal static class CampaignTopologies
         ["Sentinel"] = ServersWithSentinels.StartAsync,
         ["Cluster"] = ClusterServers.StartAsync,
         ["quorum"] = QuorumServers.StartAsync,
-        ["no right to a channel"] = SingleServer.StartWithoutChannelsAsync,
+        ["no channel permissions"] = SingleServer.StartWithoutChannelsAsync,
         ["guarded Cluster"] = ClusterServers.StartGuardedAsync,
         ["guarded pair"] = GuardedPair.StartAsync,
     };
