@@ -63,10 +63,14 @@ public sealed class DeadlockOptions
     /// first wait in the cycle would time out, or after 30 s if none of the waits has a timeout.
     /// </summary>
     /// <value>
-    /// Default: false, unless <see cref="Detect"/> or <see cref="SearchAfter"/> was set, in code or by configuration. Writing
-    /// back a value that was just read does not set an option. Ignored if <see cref="Detect"/> is false.
+    /// Default: false. Setting <see cref="Detect"/> or <see cref="SearchAfter"/>, in code or in configuration, changes the default to true.
+    /// Ignored if <see cref="Detect"/> is false.
     /// </value>
     /// <remarks>
+    /// <para>
+    /// For these three properties, an assignment is ignored if the same value was just read from the property, as in
+    /// <c>options.Detect = options.Detect</c>. The configuration binder makes such an assignment for each property that isn't configured.
+    /// </para>
     /// <para>
     /// If only some providers in a cycle enable this option, the victim is a caller of one of those providers. With this option, the time that a
     /// wait has left doesn't affect the choice of the victim.

@@ -22,12 +22,14 @@ public sealed class LockPolicies
     } = new();
 
     /// <summary>
-    /// Gets or sets a value indicating whether <c>[Locked]</c> leaves request validation to the application. If true, a missing value is handled as
-    /// with <see cref="WhenValueIsMissing.Proceed"/>, unless the policy or the attribute specifies otherwise. A body that can't be read is passed to
-    /// model binding, and no value is rejected because of its characters or its length.
+    /// Gets or sets a value indicating whether <c>[Locked]</c> passes a request to the application instead of rejecting it when a value for the
+    /// lock name is missing, is too long, or has characters that aren't allowed.
     /// </summary>
-    /// <value>The default is false.</value>
-    /// <remarks><c>AddRedisLocks</c> sets it to true.</remarks>
+    /// <value>
+    /// The default is false. If true, a request with a missing value runs without that lock, unless <see cref="WhenValueIsMissing"/> on the policy or
+    /// the attribute specifies otherwise.
+    /// </value>
+    /// <remarks>If true, a body that can't be read is passed to model binding. <c>AddRedisLocks</c> sets this property to true.</remarks>
     public bool AcceptAnyValue { get; set; }
 
     /// <summary>Gets the names of the registered policies.</summary>
