@@ -38,12 +38,23 @@ internal static partial class LogEventsPage
 
     private static string[] CreateRow(LogEvent logEvent, string remedy)
     {
+        var isOnlyPlaceholder = Placeholder().Replace(logEvent.Message, "").Length == 0;
+        if (isOnlyPlaceholder)
+            return CreateRowWithDescription(logEvent, remedy);
+
         var (firstSentence, remainder) = Sentences.SplitFirst(FormatMessage(logEvent));
         if (remedy != RemedyIsInMessage)
             return [FormatId(logEvent), firstSentence, remedy];
 
         remainder.ShouldNotBeEmpty($"The message of {logEvent.Name} has only one sentence. Add a remedy to {DataFile}.");
         return [FormatId(logEvent), firstSentence, remainder];
+    }
+
+    private static string[] CreateRowWithDescription(LogEvent logEvent, string descriptionAndRemedy)
+    {
+        var parts = descriptionAndRemedy.Split(" | ");
+        parts.Length.ShouldBe(2, $"The message of {logEvent.Name} is only a placeholder. Add a description to {DataFile}.");
+        return [FormatId(logEvent), $"*{parts[0]}*", parts[1]];
     }
 
     private static string FormatId(LogEvent logEvent) => logEvent.Level is LogLevel.Error or LogLevel.Critical ? $"{logEvent.Id} (error)" : $"{logEvent.Id}";
