@@ -9,12 +9,13 @@
   labels:
     severity: warning
   annotations:
-    summary: Leases were lost ({{ "{{ $labels.redislocking_reason }}" }}). Find their locks and owners in the log of the service (event 30), and check their work.
+    summary: Leases were lost ({{ "{{ $labels.redislocking_reason }}" }}). Find the locks and owners in the service log (event ID 30), and verify their work.
     description: >-
-      Two holders may have worked at once.
-      expired: a client crashed, paused or could not renew in time; fix it, or choose a longer TTL. A client that lets leases expire on purpose can release them with minHold.
-      forced: an administrator took the lock away.
-      refused: the lease was gone early; look for a flush, an eviction or a failover of Redis.
+      Two lock holders might have run concurrently.
+      If the reason is "expired", a client crashed, was paused, or could not renew in time. Fix the client or increase the TTL.
+      A client that intentionally lets leases expire can set minHold and release them instead.
+      If the reason is "forced", an administrator force-released the lock.
+      If the reason is "refused", the lease was missing from Redis before its TTL expired. Check for a flush, an eviction, or a failover.
 
 - alert: RedisLockingRedisAway
   expr: min(redislocking_service_redis_up{ {{- .selector -}} }) == 0
@@ -22,8 +23,10 @@
   labels:
     severity: critical
   annotations:
-    summary: Redis does not answer the lock service. Check its pods, the network policy and the password.
-    description: At least one server can neither grant nor renew, so holders lose their locks when their TTL ends. The log of the service has the error.
+    summary: Redis is not responding to the lock service. Check the Redis pods, the network policy, and the password.
+    description: >-
+      At least one service instance cannot acquire or renew locks. Holders that cannot renew lose their locks when the TTL expires.
+      See the service log for the error.
 
 - alert: RedisLockingRequestsFail
   expr: |-
@@ -33,8 +36,8 @@
   labels:
     severity: warning
   annotations:
-    summary: Requests got a 503 because of Redis. Read the cause in the log of the service (events 5 and 19).
-    description: Redis restarted, failed over, was too slow or full, or refused a command. Clients that repeat their requests outlast a short outage.
+    summary: Requests failed with 503 because Redis was unavailable. See the service log for the cause (event IDs 5 and 19).
+    description: Redis restarted, failed over, timed out, ran out of memory, or rejected a command. Clients that retry can tolerate a short outage.
 
 {{- range $name, $level := dict "RedisLockingRedisNearlyFull" (list "warning" .thresholds.memoryPercent "5m") "RedisLockingRedisFull" (list "critical" .thresholds.criticalMemoryPercent "1m") }}
 
@@ -48,8 +51,8 @@
   labels:
     severity: {{ index $level 0 }}
   annotations:
-    summary: Redis uses {{ `{{ $value | printf "%.0f" }}` }}% of its maxmemory. Give Redis more memory, or find out what fills it.
-    description: The service refuses new values at Store:MemoryLimit, which is 75% for the Redis of the chart. At 100%, Redis refuses new locks too.
+    summary: Redis uses {{ `{{ $value | printf "%.0f" }}` }}% of its maxmemory. Allocate more memory to Redis, or find out what is using it.
+    description: The service rejects new values at Store:MemoryLimit, which defaults to 75% for the embedded Redis. At 100%, Redis also rejects new locks.
 {{- end }}
 
 - alert: RedisLockingLongQueues
@@ -61,8 +64,10 @@
   labels:
     severity: warning
   annotations:
-    summary: Many requests keep waiting for locks. Find the locks and their holders in the dashboard of the service, or with `redislock list`.
-    description: A holder may be stuck, or too many clients share one lock. Above limits.maxWaiting, a server answers 429. Candidates of elections count as waiting.
+    summary: Many requests are waiting for locks. Find the locks and their holders in the service dashboard or with `redislock list`.
+    description: >-
+      A lock holder might be stuck, or too many clients are contending for one lock.
+      A service instance returns 429 if the number of waiting requests would exceed limits.maxWaiting. Election candidates count as waiting requests.
 
 - alert: RedisLockingKeysFileWrong
   expr: max(redislocking_service_keys_file_wrong{ {{- .selector -}} }) == 1
@@ -70,8 +75,8 @@
   labels:
     severity: warning
   annotations:
-    summary: The file of API keys has a mistake. Read it in the log of the service (event 4), and correct the Secret before a pod restarts.
-    description: The previous keys stay accepted, also those that you meant to remove. A new pod does not start with this file.
+    summary: The API keys file is invalid. See the service log for the error (event ID 4), and correct the Secret before a pod restarts.
+    description: The service still accepts the previous keys, including any that you intended to remove. New pods fail to start until the file is corrected.
 
 - alert: RedisLockingServiceDown
   # A shorter time would fire in a rolling restart, when the old servers are gone before the new ones were scraped.
@@ -82,8 +87,10 @@
   labels:
     severity: critical
   annotations:
-    summary: All servers of the lock service are gone. Check their pods and their log.
-    description: No holder can renew, so each loses its lock when its TTL ends. Servers that start later do not count these losses.
+    summary: All lock service instances have stopped reporting metrics. Check the service pods and their logs.
+    description: >-
+      While the service is down, holders cannot renew their leases, and they lose their locks when the TTL expires.
+      Instances that start later do not include these losses in their metrics.
 
 - alert: RedisLockingNotScraped
   expr: absent(redislocking_service_waiting{ {{- .selector -}} })
@@ -91,6 +98,6 @@
   labels:
     severity: critical
   annotations:
-    summary: Prometheus gets no metrics from the lock service. Check its pods, networkPolicy.monitoring and metrics.alerts.selector.
-    description: Either no server runs, or none is scraped. Without metrics, none of the other alerts can fire.
+    summary: Prometheus is not receiving metrics from the lock service. Check the service pods, networkPolicy.monitoring, and metrics.alerts.selector.
+    description: Either no service instance is running, or Prometheus is not scraping any of them. Without metrics, none of the other alerts can fire.
 {{- end -}}
