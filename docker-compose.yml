@@ -1,9 +1,11 @@
-# The registration sample as it would run in production: two API servers behind nginx, PostgreSQL for the users, the points
-# service, and one Redis for the locks. `docker compose up --build`, then POST http://localhost:8080/users.
+# Runs the user registration sample: two API instances behind nginx, a PostgreSQL database, the points service, and a Redis server.
+# Run `docker compose up --build`, and then send a POST request to http://localhost:8080/users.
 #
-# Of it all only Redis is what the locks need: it writes what it grants (AOF), and never evicts a lock.
-# `docker compose up redis` starts that alone. The lock service stands beside the sample, for everything that is not .NET:
-# `docker compose up --build locks`, then POST http://localhost:8081/v1/locks/a-name.
+# The library requires only Redis, which is configured here with append-only file (AOF) persistence and without key eviction.
+# To start only Redis, run `docker compose up redis`.
+#
+# The lock service provides locks over HTTP for applications that don't use .NET. The sample doesn't depend on it.
+# Run `docker compose up --build locks`, and then send a POST request to http://localhost:8081/v1/locks/a-name.
 services:
   redis:
     image: redis:7-alpine
@@ -40,8 +42,8 @@ services:
       dockerfile: src/RedisLocking.Server/Dockerfile
     environment:
       Redis__ConnectionString: redis:6379
-      # FOR THIS MACHINE ALONE: whoever reaches the service may take every lock, and take it away from others. Anywhere else
-      # give it API keys (charts/redis-locking does), and leave this line out.
+      # FOR LOCAL DEVELOPMENT ONLY: any client that can reach the service can acquire or force-release any lock.
+      # In other environments, remove this setting and configure API keys, as charts/redis-locking does.
       Service__AllowAnonymous: "true"
     ports:
       - "127.0.0.1:8081:8080"
@@ -56,7 +58,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # Requests in flight are finished.
+    # Allows in-flight requests to complete during shutdown.
     stop_grace_period: 40s
     restart: unless-stopped
 
@@ -72,7 +74,7 @@ services:
       redis:
         condition: service_healthy
     healthcheck: &answers
-      # "-Y off" ignores http_proxy, which Docker can put into every container.
+      # "-Y off" ignores http_proxy, which Docker can set in every container.
       test: ["CMD", "wget", "-Y", "off", "--quiet", "--output-document=-", "http://127.0.0.1:8080/health"]
       interval: 5s
       timeout: 5s

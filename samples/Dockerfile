@@ -1,4 +1,5 @@
-# One of the samples as a container: docker build --file samples/Dockerfile --build-arg SAMPLE=UserRegistration .
+# Builds the image of a sample. Run this command from the repository root:
+#   docker build --file samples/Dockerfile --build-arg SAMPLE=UserRegistration .
 FROM mcr.microsoft.com/dotnet/sdk:10.0-alpine AS build
 ARG SAMPLE
 WORKDIR /repository
@@ -8,7 +9,7 @@ RUN dotnet publish "samples/$SAMPLE" --configuration Release --output /applicati
 FROM mcr.microsoft.com/dotnet/aspnet:10.0-alpine
 ARG SAMPLE
 
-# Two spellings of a name are one user only with Unicode's tables, which this image leaves out.
+# Unicode normalization, which maps equivalent spellings of a name to the same user, requires ICU. The base image doesn't include it.
 RUN apk add --no-cache icu-libs
 ENV DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false \
     SAMPLE=$SAMPLE
