@@ -1,15 +1,15 @@
--- The fence table of RedisLocking.Fencing: for each lock the latest lease under which a transaction wrote.
--- It may run again, also from several servers at once, and by a user who may not create tables once the table is there.
+-- The fence table for RedisLocking.Fencing. For each lock, it records the most recent lease that guarded a transaction.
+-- This script is safe to run repeatedly and concurrently. If the table already exists, no permission to create tables is required.
 BEGIN TRY
   IF OBJECT_ID(N'lock_fence', N'U') IS NULL
     CREATE TABLE lock_fence (
-      resource   nvarchar(450) COLLATE Latin1_General_100_BIN2 NOT NULL PRIMARY KEY,  -- the name of the lock; a long one ends with its SHA-256
+      resource   nvarchar(450) COLLATE Latin1_General_100_BIN2 NOT NULL PRIMARY KEY,  -- the lock name, shortened with a SHA-256 hash if too long
       token      bigint NOT NULL,
       lease_id   nvarchar(max) COLLATE Latin1_General_100_BIN2 NOT NULL,
       guarded_at datetime2 NOT NULL                                                   -- UTC
     );
 END TRY
 BEGIN CATCH
-  -- 2714: another server has created it in the same moment.
+  -- Error 2714 means that another connection created the table concurrently.
   IF ERROR_NUMBER() <> 2714 THROW;
 END CATCH;

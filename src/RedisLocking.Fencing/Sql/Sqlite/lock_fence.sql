@@ -1,7 +1,7 @@
--- The fence table of RedisLocking.Fencing: for each lock the latest lease under which a transaction wrote.
--- It may run again, also from several processes at once.
+-- The fence table for RedisLocking.Fencing. For each lock, it records the most recent lease that guarded a transaction.
+-- This script is safe to run repeatedly and concurrently.
 CREATE TABLE IF NOT EXISTS lock_fence (
-  resource   TEXT NOT NULL PRIMARY KEY,  -- the name of the lock, with each backslash doubled
+  resource   TEXT NOT NULL PRIMARY KEY,  -- the lock name, with each backslash doubled
   token      INTEGER NOT NULL,
   lease_id   TEXT NOT NULL,
   guarded_at TEXT NOT NULL               -- UTC
