@@ -1,4 +1,4 @@
-"""Distributed locks with fencing tokens: the client of the RedisLocking lock service."""
+"""A client for the RedisLocking lock service, which provides distributed locks with fencing tokens."""
 
 from ._client import LockClient
 from ._errors import LockConflictError, LockError, LockLostError, LockUnavailableError, LockUsageError

@@ -81,7 +81,7 @@ class Acquisition:
             try:
                 if grant := self._attempt():
                     return grant
-                failure = LockConflictError(f"Lock {name!r} is held by somebody else.")
+                failure = LockConflictError(f"Lock {name!r} is held by another caller.")
                 if self._left() <= 0 and not self._open:
                     raise failure
                 pause = self._pause_after_conflict()
@@ -169,26 +169,27 @@ class Acquisition:
             if expiry is None:
                 self._open.remove(request)
             if expiry is None or expiry.left() <= 0:
-                raise TransientError("the answer of the service took longer than the TTL")
+                raise TransientError("the lease expired before the service's response arrived")
             return replace(grant, expiry=expiry)
         return grant
 
     def _check_name(self, name: str) -> None:
         if name != self._terms.name:
-            raise self._changed_name(f"got the name {name!r} in place of {self._terms.name!r}")
+            raise self._changed_name(f"received the lock name {name!r} instead of {self._terms.name!r}")
 
     def _unknown_route_error(self) -> LockUsageError:
         """The address can't be validated earlier, because the base path of a service can also end with /v1."""
         url = self._service.url
         if url.rstrip("/").lower().endswith("/v1"):
-            return LockUsageError(f"{url} has no lock API. Remove /v1 from the address, because the client appends it.")
+            return LockUsageError(f"{url} has no lock API. Remove /v1 from the URL, because the client appends it.")
         if self._terms.has_fragile_name:
-            return self._changed_name(f"got no request for the lock {self._terms.name!r}")
-        return LockUsageError(f"{url} has no lock API. The path of the address must be the base path of the service.")
+            return self._changed_name(f"did not receive the request for lock {self._terms.name!r}")
+        return LockUsageError(f"{url} has no lock API. The URL path must be the base path of the service.")
 
     def _changed_name(self, what: str) -> LockUsageError:
         return LockUsageError(
-            f"{self._service.url} {what}, because a proxy changes the path. Let the proxy pass the path on unchanged."
+            f"{self._service.url} {what}, because a proxy changes the path. "
+            "Configure the proxy to forward the path unchanged."
         )
 
     def _give_back(self, request: _Request, patience: float) -> None:

@@ -51,7 +51,7 @@ class Answer:
     def describe(self) -> str:
         """Quotes only the lock service. The error page of a proxy may repeat the path, and so the handle."""
         if self.problem:
-            return f"answered {self.status}: {(self.text('detail') or self.problem).rstrip('.')}"
+            return f"returned {self.status}: {(self.text('detail') or self.problem).rstrip('.')}"
         if 300 <= self.status < 400:
-            return f"answered with a redirect ({self.status}), which is not followed. Use the final address"
-        return f"answered {self.status}, but not as a lock service does"
+            return f"returned a redirect ({self.status}), which the client does not follow. Use the final URL"
+        return f"returned {self.status}, but the response is not a valid lock service response"

@@ -47,7 +47,7 @@ class CallingThread:
             self._lease._start()
         except NoThreadError:
             # The process is probably ending. Short work can still be done, and the clock reports a loss as always.
-            log.warning("Lock %r lasts only for its TTL, because no thread can be started to renew it.", name)
+            log.warning("Lock %r will expire after its TTL because no thread can be started to renew it.", name)
         return self._lease
 
 
@@ -89,5 +89,5 @@ class CallingTask:
 
     def _give_back(self, acquisition: Acquisition, acquiring: Future[Lease]) -> None:
         if acquiring.exception() is None:
-            acquiring.result()._end("its caller was cancelled")
+            acquiring.result()._end("the calling task was canceled")
             acquisition.withdraw(self._service.timeout)

@@ -15,7 +15,7 @@ _LONGEST_TIMEOUT = 600
 
 
 class LockClient:
-    """A client of the lock service. It holds no connection, and all threads and tasks can share it."""
+    """A client for the lock service. It has no persistent connection, and threads and tasks can share it."""
 
     def __init__(
         self,
@@ -25,21 +25,21 @@ class LockClient:
         timeout: float | timedelta = 5,
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
-        """Checks the arguments, and sends no request.
+        """Validates the arguments without sending a request.
 
         Args:
-            url: The address of the service. Default: the variable REDISLOCK_SERVER.
-            api_key: Default: the variable REDISLOCK_API_KEY, or none.
-            timeout: The seconds that a request may take in addition to its wait.
-            ssl_context: For a private CA or a client certificate. Default: the system's CAs.
+            url: The service URL, without /v1. Default: the REDISLOCK_SERVER environment variable.
+            api_key: The API key. Default: the REDISLOCK_API_KEY environment variable, if it's set.
+            timeout: The request timeout in seconds, in addition to the time spent waiting for the lock.
+            ssl_context: The TLS settings for a private CA or a client certificate. Default: the system's CAs.
         """
         url = _read_setting("url", url, "REDISLOCK_SERVER")
         api_key = _read_setting("api_key", api_key, "REDISLOCK_API_KEY")
         timeout = seconds("timeout", timeout)
         if not url:
-            raise LockUsageError("Pass the address of the lock service, or set REDISLOCK_SERVER.")
+            raise LockUsageError("The lock service URL is missing. Pass url, or set REDISLOCK_SERVER.")
         if not 0 < timeout <= _LONGEST_TIMEOUT:
-            raise LockUsageError(f"timeout must be more than 0 and at most {_LONGEST_TIMEOUT} seconds.")
+            raise LockUsageError(f"timeout must be greater than 0 and at most {_LONGEST_TIMEOUT} seconds.")
         self._service = Service(Endpoint(url, api_key, ssl_context), timeout)
 
     def lock(
@@ -53,19 +53,21 @@ class LockClient:
         permits: int | None = None,
         min_hold: float | timedelta | None = None,
     ) -> Lock:
-        """Returns the context manager that holds the lock during a `with` or `async with` block.
+        """Returns a context manager that acquires the lock for a `with` or `async with` block.
 
-        Entering the block raises LockConflictError, LockUnavailableError or LockUsageError. Leaving it raises
-        LockLostError if the lease was lost. A loss also cancels the body of `async with`. Locks are not reentrant.
+        If the lock can't be acquired, entering the block raises LockConflictError, LockUnavailableError, or
+        LockUsageError. If the lease was lost, leaving the block raises LockLostError. Losing the lease also cancels
+        the body of an `async with` block. Locks are not reentrant.
 
         Args:
-            name: 1 to 1,024 bytes of UTF-8.
-            ttl: The seconds for which the lock outlives a crash, 0.1 to 86,400. It does not limit the block.
-            wait: The seconds to wait while somebody else holds the lock or the service is away. May be math.inf.
+            name: The lock name, 1 to 1,024 bytes of UTF-8.
+            ttl: The time in seconds until the lock expires unless it's renewed, 0.1 to 86,400. Renewal is automatic,
+                so the TTL doesn't limit how long the block can run.
+            wait: The time in seconds to wait while the lock is held or the service is unavailable. Can be math.inf.
             owner: A label that identifies the holder, 1 to 128 characters. Default: machine/pid.
-            mode: "read" or "write" for a readers-writer lock. Default: a mutex.
-            permits: How many may hold the lock at the same time. This makes it a semaphore, which has no mode.
-            min_hold: The seconds after its grant for which the lock stays taken, even if the block ends earlier.
+            mode: "read" or "write" for a reader-writer lock. Default: a mutex.
+            permits: The maximum number of concurrent holders. Makes the lock a semaphore, which has no mode.
+            min_hold: The minimum hold time in seconds, measured from acquisition, even if the block exits earlier.
         """
         terms = Terms(
             name=name,

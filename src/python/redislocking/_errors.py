@@ -1,4 +1,4 @@
-"""One exception for each way in which a lock can fail. No message contains the API key or the handle of a lease."""
+"""The exceptions that the client raises. No message contains the API key or a lease handle."""
 
 import logging
 import random
@@ -7,23 +7,23 @@ log = logging.getLogger("redislocking")
 
 
 class LockError(Exception):
-    """The base of the four exceptions of this package."""
+    """The base class for the exceptions that this package raises."""
 
 
 class LockConflictError(LockError):
-    """Somebody else held the lock for the whole wait. The block did not run."""
+    """Another caller held the lock for the entire wait. The block did not run."""
 
 
 class LockUnavailableError(LockError):
-    """The service or its Redis did not answer in time, so it is unknown who holds the lock. The block did not run."""
+    """The service or Redis did not respond in time, so the state of the lock is unknown. The block did not run."""
 
 
 class LockLostError(LockError):
-    """The lease ended before the block did. Somebody else may have held the lock meanwhile."""
+    """The lease was lost before the block exited. Another caller might have acquired the lock in the meantime."""
 
 
 class LockUsageError(LockError, ValueError):
-    """An argument, the address or the API key is wrong. Trying again does not help."""
+    """An argument, the URL, or the API key is invalid. Retrying does not resolve the error."""
 
 
 class TransientError(Exception):

@@ -45,7 +45,7 @@ class Endpoint:
 
     def __init__(self, url: str, api_key: str, ssl_context: ssl.SSLContext | None) -> None:
         # The messages do not repeat the values, which may be secrets in the wrong place.
-        form = "The address of the lock service must look like http://locks:8080, without a user, password or query."
+        form = "The lock service URL must look like http://locks:8080, without a user name, password, or query."
         try:
             parts = urlsplit(url)
             self._port = parts.port or (443 if parts.scheme == "https" else 80)
@@ -60,7 +60,7 @@ class Endpoint:
         if ssl_context and not hasattr(ssl_context, "wrap_socket"):
             raise LockUsageError(f"ssl_context must be an ssl.SSLContext; its type is {type(ssl_context).__name__}.")
         if ssl_context and parts.scheme != "https":
-            raise LockUsageError("ssl_context needs an address that begins with https://.")
+            raise LockUsageError("ssl_context requires a URL that starts with https://.")
 
         self.url = url
         self._base = quote(parts.path.rstrip("/"), safe="/%")
@@ -78,10 +78,10 @@ class Endpoint:
             try:
                 return exchange.run(method, self._base + path, self._headers | headers, body)
             except OSError as error:
-                raise TransientError(f"{self.url} did not answer ({error})") from None
+                raise TransientError(f"{self.url} did not respond ({error})") from None
             except http.client.HTTPException as error:
                 # Its text can quote what the peer sent, and so the request.
-                raise TransientError(f"{self.url} did not answer ({type(error).__name__})") from None
+                raise TransientError(f"{self.url} did not respond ({type(error).__name__})") from None
 
         try:
             try:
@@ -95,7 +95,7 @@ class Endpoint:
                 return response.result()
             if stop.done():
                 raise StoppedError
-            raise TransientError(f"{self.url} did not answer within {timeout:.3g} s")
+            raise TransientError(f"{self.url} did not respond within {timeout:.3g} s")
         finally:
             exchange.hang_up()
 

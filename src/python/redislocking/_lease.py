@@ -14,9 +14,9 @@ from ._expiry import LONGEST_SLEEP, Expiry
 from ._service import Service
 from ._threads import NoThreadError, Stop, StoppedError, in_thread, sleep
 
-_TAKEN_AWAY = "it was taken away, or its TTL has passed"
+_TAKEN_AWAY = "it was force-released, or its TTL expired"
 _NO_ATTEMPT = "the process was paused or too busy"
-_FORKED = "this process is a fork, and only the process that took the lease renews it"
+_FORKED = "this process is a fork, and only the process that acquired the lease renews it"
 
 # Less than the smallest margin of an expiry.
 _SHORTEST_ATTEMPT = 0.005
@@ -31,7 +31,7 @@ class Grant:
 
 
 class Lease:
-    """A held lock. It is renewed in the background until its block ends. Any thread may use it."""
+    """A lease on a lock, renewed in the background until it's released or lost. This class is thread-safe."""
 
     def __init__(self, service: Service, name: str, grant: Grant) -> None:
         self._service = service
@@ -54,12 +54,15 @@ class Lease:
 
     @property
     def token(self) -> int:
-        """The fencing token, which is greater than that of every earlier grant. Send it with your writes."""
+        """The fencing token, which increases with each acquisition of the lock. Send it with your writes."""
         return self._grant.token
 
     @property
     def is_held(self) -> bool:
-        """Whether the lease can still be relied on. It reads the clock and sends no request. False is final."""
+        """Whether the lease is still considered held.
+
+        This property checks the clock without sending a request. After it returns False, it never returns True.
+        """
         if self._expiry.left() <= 0:
             self._end(f"it was not renewed within its TTL: {_FORKED if self._is_in_fork() else self._last_failure}")
         return self._why_ended is None
@@ -91,7 +94,7 @@ class Lease:
 
     def _release(self) -> LockLostError | None:
         """Returns the loss, if the lease ended before this call."""
-        was_held = self.is_held and self._end("its block has ended")
+        was_held = self.is_held and self._end("it was already released")
         was_there = self._is_in_fork() or self._release_in_turn()
         if not was_held:
             return self._loss(self._why_ended)

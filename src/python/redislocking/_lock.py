@@ -17,7 +17,7 @@ from ._waiting import Wait
 
 
 class Lock:
-    """Holds a lock for one `with` or `async with` block, or from acquire to release. LockClient.lock creates it."""
+    """A single-use lock, created by LockClient.lock. Use it in `with` or `async with`, or call acquire and release."""
 
     _interruption: "_Interruption"
 
@@ -29,14 +29,14 @@ class Lock:
         self._lease: Lease | None = None
 
     def acquire(self) -> Lease:
-        """Takes the lock, as the beginning of a `with` block does. The lease is renewed until release is called."""
+        """Acquires the lock, like entering a `with` block. The lease is renewed until release is called."""
         self._enter_once()
         caller = CallingThread(self._service, self._terms)
         self._lease = caller.run(Wait(self._service, self._terms, caller).run())
         return self._lease
 
     def release(self) -> None:
-        """Raises LockLostError if the lease was lost, as the end of a block does. A second call does nothing."""
+        """Releases the lock. Raises LockLostError if the lease was lost. Subsequent calls have no effect."""
         _raise_loss(self._release(), None)
 
     def __enter__(self) -> Lease:
@@ -62,11 +62,11 @@ class Lock:
     def _enter_once(self) -> None:
         # A second block would overwrite the lease of the first.
         if not self._entered.acquire(blocking=False):
-            raise LockUsageError("This object has already been used. Call client.lock(...) for each block.")
+            raise LockUsageError("A Lock object can be used only once. Call client.lock(...) for each block.")
 
     def _release(self) -> LockLostError | None:
         if self._lease is None:
-            raise LockUsageError("This object has not taken its lock.")
+            raise LockUsageError("Cannot release the lock because this Lock object has not acquired it.")
         return self._lease._release() if self._released.acquire(blocking=False) else None
 
 

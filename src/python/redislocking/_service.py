@@ -61,7 +61,7 @@ class Service:
                 return answer.status == 204
             except (TransientError, LockUsageError) as failure:
                 if isinstance(failure, LockUsageError) or time.monotonic() + failure.pause >= deadline:
-                    log.warning("Lock %r may stay taken until its TTL has passed: %s", name, failure)
+                    log.warning("Lock %r might remain held until its TTL expires: %s", name, failure)
                     return True
                 time.sleep(failure.pause)
 

@@ -31,9 +31,9 @@ class Terms:
         except UnicodeEncodeError:
             is_valid = False
         if not is_valid:
-            raise LockUsageError("The name of a lock must be a str of 1 to 1,024 bytes of UTF-8.")
+            raise LockUsageError("The lock name must be a str of 1 to 1,024 bytes of UTF-8.")
         if self.name in (".", "..") or "\0" in self.name:
-            raise LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.")
+            raise LockUsageError("The lock name cannot be '.' or '..', or contain NUL, because it is sent in a URL.")
         _check_serializable("owner", self.owner, "a str")
         _check_serializable("mode", self.mode, "a str")
         _check_serializable("permits", self.permits, "an int")
@@ -62,7 +62,7 @@ class Terms:
 def seconds(option: str, value: float | timedelta) -> float:
     number = value.total_seconds() if isinstance(value, timedelta) else value
     if isinstance(number, bool) or not isinstance(number, int | float) or not number >= 0:
-        raise LockUsageError(f"{option} must be a timedelta or a number of seconds, 0 or more; it is {value!r}.")
+        raise LockUsageError(f"{option} must be a timedelta or a number of seconds, 0 or more; received {value!r}.")
     return number
 
 

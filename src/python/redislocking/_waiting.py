@@ -82,7 +82,7 @@ class Wait:
             while not ticket.done():
                 left = max(began, _last_answers.get(url, began)) + self._service.timeout - time.monotonic()
                 if left <= 0:
-                    raise LockUnavailableError(f"Lock {self._name!r} is unavailable: {url} answers no request.")
+                    raise LockUnavailableError(f"Lock {self._name!r} is unavailable: {url} is not responding.")
                 await self._caller.wait(ticket, left)
             try:
                 lease = await self._caller.acquire(0, _SHORT_STAY)

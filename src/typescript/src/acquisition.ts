@@ -75,7 +75,7 @@ export class Acquisition {
       try {
         const grant = await this.#attempt();
         if (grant) return grant;
-        failure = new LockConflictError(`Lock ${label} is held by somebody else.`);
+        failure = new LockConflictError(`Lock ${label} is held by another caller.`);
         if (this.#leftMs <= 0 && this.#open.size === 0) throw failure;
         pauseMs = this.#pauseAfterConflict();
       } catch (error) {
@@ -164,7 +164,7 @@ export class Acquisition {
 
     // The service's tokens are microseconds since 1970, which reach 2^53 in the year 2255.
     if (!Number.isSafeInteger(grant.token)) {
-      throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: its token is above 2^53.`);
+      throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: its fencing token exceeds Number.MAX_SAFE_INTEGER.`);
     }
     for (const other of this.#open) {
       if (other !== request) await this.#giveBack(other, 0);
@@ -174,26 +174,26 @@ export class Acquisition {
     if (grant.expiry.untilRenewalMs > 0) return grant;
     const expiry = await this.service.renew(grant, this.service.timeoutMs, this.signal);
     if (!expiry) this.#open.delete(request);
-    if (!expiry || expiry.leftMs <= 0) throw new TransientError("the answer of the service took longer than the TTL");
+    if (!expiry || expiry.leftMs <= 0) throw new TransientError("the lease expired before the service's response arrived");
     return { ...grant, expiry };
   }
 
   #checkName(name: string): void {
-    if (name !== this.terms.name) throw this.#changedName(`got the name ${JSON.stringify(name)} in place of ${this.terms.label}`);
+    if (name !== this.terms.name) throw this.#changedName(`received the lock name ${JSON.stringify(name)} instead of ${this.terms.label}`);
   }
 
   /** The address can't be validated earlier, because the base path of a service can also end with /v1. */
   #unknownRouteError(): LockUsageError {
     const { url } = this.service;
     if (url.toLowerCase().endsWith("/v1")) {
-      return new LockUsageError(`${url} has no lock API. Remove /v1 from the address, because the client appends it.`);
+      return new LockUsageError(`${url} has no lock API. Remove /v1 from the URL, because the client appends it.`);
     }
-    if (this.terms.hasFragileName) return this.#changedName(`got no request for the lock ${this.terms.label}`);
-    return new LockUsageError(`${url} has no lock API. The path of the address must be the base path of the service.`);
+    if (this.terms.hasFragileName) return this.#changedName(`did not receive the request for lock ${this.terms.label}`);
+    return new LockUsageError(`${url} has no lock API. The URL path must be the base path of the service.`);
   }
 
   #changedName(what: string): LockUsageError {
-    return new LockUsageError(`${this.service.url} ${what}, because a proxy changes the path. Let the proxy pass the path on unchanged.`);
+    return new LockUsageError(`${this.service.url} ${what}, because a proxy changes the path. Configure the proxy to forward the path unchanged.`);
   }
 
   /** Frees what the open requests were granted. What stays unknown ends by its TTL. */

@@ -49,12 +49,12 @@ export class Answer {
   /** Quotes only the lock service. The error page of a proxy may repeat the path, and so the handle. */
   describe(): string {
     if (this.problem) {
-      return `answered ${this.status}: ${(this.text("detail") || this.problem).replace(/\.$/, "")}`;
+      return `returned ${this.status}: ${(this.text("detail") || this.problem).replace(/\.$/, "")}`;
     }
     if (this.status >= 300 && this.status < 400) {
-      return `answered with a redirect (${this.status}), which is not followed. Use the final address`;
+      return `returned a redirect (${this.status}), which the client does not follow. Use the final URL`;
     }
-    return `answered ${this.status}, but not as a lock service does`;
+    return `returned ${this.status}, but the response is not a valid lock service response`;
   }
 }
 

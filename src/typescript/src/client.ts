@@ -6,13 +6,13 @@ import { withOwnSignal } from "./signals.js";
 import { checkOptions, type LockOptions, milliseconds, Terms, text } from "./terms.js";
 import { Wait } from "./waiting.js";
 
-/** Where the lock service is. */
+/** Options for connecting to the lock service. */
 export interface LockClientOptions {
-  /** The address of the service. Default: the variable REDISLOCK_SERVER. */
+  /** The service URL, without /v1. Default: the REDISLOCK_SERVER environment variable. */
   readonly url?: string | URL | undefined;
-  /** Default: the variable REDISLOCK_API_KEY, or none. */
+  /** The API key. Default: the REDISLOCK_API_KEY environment variable, if it's set. */
   readonly apiKey?: string | undefined;
-  /** How long a request may take in addition to its wait. Default: 5,000. */
+  /** The request timeout in milliseconds, in addition to the time spent waiting for the lock. Default: 5,000. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -20,29 +20,29 @@ type Work<T> = (lease: Lease) => T | PromiseLike<T>;
 
 const longestTimeoutMs = 600_000;
 
-/** A client of the lock service. The whole program can share it, and it needs no closing. */
+/** A client for the lock service. You can share one instance across the application, and you don't need to close it. */
 export class LockClient {
   readonly #service: Service;
 
-  /** Checks the options, and sends no request. */
+  /** Validates the options without sending a request. */
   constructor(options: LockClientOptions = {}) {
     checkOptions(options, ["url", "apiKey", "timeoutMs"]);
     const url = options.url instanceof URL ? options.url.href : text("url", options.url ?? process.env.REDISLOCK_SERVER ?? "");
     const apiKey = text("apiKey", options.apiKey ?? process.env.REDISLOCK_API_KEY ?? "");
     const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 5000);
-    if (!url) throw new LockUsageError("Pass the address of the lock service as url, or set REDISLOCK_SERVER.");
+    if (!url) throw new LockUsageError("The lock service URL is missing. Pass url, or set REDISLOCK_SERVER.");
     if (timeoutMs === 0 || timeoutMs > longestTimeoutMs) {
-      throw new LockUsageError(`timeoutMs must be more than 0 and at most ${longestTimeoutMs}.`);
+      throw new LockUsageError(`timeoutMs must be greater than 0 and at most ${longestTimeoutMs}.`);
     }
     this.#service = new Service(new Endpoint(url, apiKey), timeoutMs);
   }
 
   /**
-   * Holds the lock while the work runs, and returns the result of the work. Locks are not reentrant.
+   * Acquires the lock, runs the work, releases the lock, and returns the result of the work. Locks are not reentrant.
    *
-   * @param name 1 to 1,024 bytes of UTF-8.
-   * @throws LockConflictError, LockUnavailableError or LockUsageError if the work did not run.
-   * @throws LockLostError if the lease ended before the work did. An error of the work is then its `cause`.
+   * @param name The lock name, 1 to 1,024 bytes of UTF-8.
+   * @throws LockConflictError, LockUnavailableError, or LockUsageError if the lock was not acquired. The work does not run.
+   * @throws LockLostError if the lease was lost before the work completed. If the work also threw an error, that error is the `cause`.
    */
   async withLock<T>(name: string, ...rest: [work: Work<T>] | [options: LockOptions, work: Work<T>]): Promise<T> {
     const [options, work] = rest.length === 1 ? [{}, rest[0]] : rest;
@@ -62,10 +62,10 @@ export class LockClient {
   }
 
   /**
-   * Takes the lock. The caller releases it: `await using lease = await client.acquire(name)`.
+   * Acquires the lock. The caller must release it, for example with `await using lease = await client.acquire(name)`.
    *
-   * @param name 1 to 1,024 bytes of UTF-8.
-   * @throws LockConflictError, LockUnavailableError or LockUsageError.
+   * @param name The lock name, 1 to 1,024 bytes of UTF-8.
+   * @throws LockConflictError, LockUnavailableError, or LockUsageError if the lock was not acquired.
    */
   acquire(name: string, options: LockOptions = {}): Promise<AcquiredLease> {
     return this.#acquire(name, options);

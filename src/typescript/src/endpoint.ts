@@ -22,7 +22,7 @@ export class Endpoint {
     // The messages do not repeat the values, which may be secrets in the wrong place.
     if (!/^https?:\/\/[^@?#\s]+$/i.test(url) || !URL.canParse(url)) {
       throw new LockUsageError(
-        "The address of the lock service must look like http://locks:8080, without a user, password or query.",
+        "The lock service URL must look like http://locks:8080, without a user name, password, or query.",
       );
     }
     if (!/^[ -~]*$/.test(apiKey)) throw new LockUsageError("The API key must be one line of ASCII characters.");
@@ -59,7 +59,7 @@ export class Endpoint {
     } catch (error) {
       signal?.throwIfAborted();
       const how = request.signal.aborted ? `within ${Math.round(timeoutMs)} ms` : `(${codeOf(error)})`;
-      throw new TransientError(`${this.url} did not answer ${how}`);
+      throw new TransientError(`${this.url} did not respond ${how}`);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener("abort", hangUp);

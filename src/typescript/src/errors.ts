@@ -1,22 +1,22 @@
-/** The base of the four errors of this package. No message contains the API key or the handle of a lease. */
+/** The base class for the errors that this package throws. No message contains the API key or a lease handle. */
 export abstract class LockError extends Error {}
 
-/** Somebody else held the lock for the whole wait. The work did not run. */
+/** Another caller held the lock for the entire wait. The work did not run. */
 export class LockConflictError extends LockError {
   override readonly name = "LockConflictError";
 }
 
-/** The service or its Redis did not answer in time, so it is unknown who holds the lock. The work did not run. */
+/** The service or Redis did not respond in time, so the state of the lock is unknown. The work did not run. */
 export class LockUnavailableError extends LockError {
   override readonly name = "LockUnavailableError";
 }
 
-/** The lease ended before the work did. Somebody else may have held the lock meanwhile. */
+/** The lease was lost before the work completed. Another caller might have acquired the lock in the meantime. */
 export class LockLostError extends LockError {
   override readonly name = "LockLostError";
 }
 
-/** An argument, the address or the API key is wrong. Trying again does not help. */
+/** An argument, the URL, or the API key is invalid. Retrying does not resolve the error. */
 export class LockUsageError extends LockError {
   override readonly name = "LockUsageError";
 }

@@ -5,15 +5,15 @@ import type { Grant, Service } from "./service.js";
 import { sleep } from "./sleep.js";
 import type { Terms } from "./terms.js";
 
-/** A held lock. It is renewed in the background until the work ends. */
+/** A lease on a lock, renewed in the background until it's released or lost. */
 export interface Lease {
   /** The name of the lock. */
   readonly name: string;
-  /** The fencing token, which is greater than that of every earlier grant. Send it with your writes. */
+  /** The fencing token, which increases with each acquisition of the lock. Send it with your writes. */
   readonly token: number;
-  /** Whether the lease can still be relied on. It reads the clock and sends no request. False is final. */
+  /** Whether the lease is still considered held. Checks the clock without sending a request. After it returns false, it never returns true. */
   readonly isHeld: boolean;
-  /** Aborts with a `LockLostError` when the lease is lost. A blocked event loop delays that, unlike `throwIfLost`. */
+  /** Aborts with a `LockLostError` when the lease is lost. A blocked event loop delays the abort event, but not `throwIfLost`. */
   readonly signal: AbortSignal;
   /** Throws a `LockLostError` unless the lease is held. Call it before each step that needs the lock. */
   readonly throwIfLost: () => void;
@@ -26,14 +26,14 @@ declare global {
   }
 }
 
-/** A lease that is renewed until it is released, also by `await using`. Until then, the process does not end. */
+/** A lease that you release with `release` or `await using`. Its renewals keep the process running until it's released or lost. */
 export interface AcquiredLease extends Lease {
-  /** Rejects with a `LockLostError` if the lease was lost. A second call only waits for the first. */
+  /** Releases the lock. Rejects with a `LockLostError` if the lease was lost. Subsequent calls only wait for the first call to complete. */
   readonly release: () => Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-const takenAway = "it was taken away, or its TTL has passed";
+const takenAway = "it was force-released, or its TTL expired";
 const noAttempt = "the process was paused, or its event loop was blocked";
 
 /** Less than the smallest margin of an expiry. */
@@ -97,7 +97,7 @@ export class RenewedLease implements AcquiredLease {
 
   async #release(): Promise<LockLostError | undefined> {
     const loss = this.isHeld ? undefined : (this.#ended.signal.reason as LockLostError);
-    this.#ended.abort(this.#lossOf("its work has ended"));
+    this.#ended.abort(this.#lossOf("it was already released"));
     const { url, timeoutMs } = this.#service;
     const wasThere = await releases.enter(url, async (ticket) => {
       await ticket.wait(Math.min(this.#expiry.leftMs / 2, timeoutMs));

@@ -69,7 +69,7 @@ export class Service {
       } catch (error) {
         if (!isFailedRequest(error)) throw error;
         if (error instanceof LockUsageError || performance.now() + error.pauseMs >= deadline) {
-          warn(`Lock ${terms.label} may stay taken until its TTL has passed: ${error.message}`);
+          warn(`Lock ${terms.label} might remain held until its TTL expires: ${error.message}`);
           return true;
         }
         await sleep(error.pauseMs);

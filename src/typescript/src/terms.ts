@@ -2,21 +2,21 @@ import { hostname } from "node:os";
 import { inspect } from "node:util";
 import { LockUsageError } from "./errors.js";
 
-/** How to take a lock. */
+/** Options for acquiring a lock. Durations are in milliseconds. */
 export interface LockOptions {
-  /** How long the lock outlives a crash, 100 ms to 24 h. It does not limit the work. Default: 30,000. */
+  /** The time until the lock expires unless it's renewed, 100 ms to 24 hours. It doesn't limit how long the work can run. Default: 30,000. */
   readonly ttlMs?: number | undefined;
-  /** How long to wait while somebody else holds the lock or the service is away. May be `Infinity`. Default: 0. */
+  /** The time to wait while another caller holds the lock or the service is unavailable. Can be `Infinity`. Default: 0. */
   readonly waitMs?: number | undefined;
   /** A label that identifies the holder, 1 to 128 characters. Default: machine/pid. */
   readonly owner?: string | undefined;
-  /** `read` or `write` for a readers-writer lock. Default: a mutex. */
+  /** `read` or `write` for a reader-writer lock. Default: a mutex. */
   readonly mode?: "exclusive" | "read" | "write" | undefined;
-  /** How many may hold the lock at the same time. This makes it a semaphore, which has no mode. */
+  /** The maximum number of concurrent holders. Makes the lock a semaphore, which has no mode. */
   readonly permits?: number | undefined;
-  /** How long after its grant the lock stays taken, even if the work ends earlier. */
+  /** The minimum hold time, measured from acquisition, even if the work completes earlier. */
   readonly minHoldMs?: number | undefined;
-  /** Ends the wait, and the call rejects with its reason. It has no effect once the work has begun. */
+  /** Cancels the wait, in which case the call rejects with the signal's reason. It has no effect after the lock is acquired. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -40,7 +40,7 @@ export class Terms {
     checkOptions(options, ["ttlMs", "waitMs", "owner", "mode", "permits", "minHoldMs", "signal"]);
     const { ttlMs = 30_000, waitMs = 0, owner = defaultOwner(), mode, permits, minHoldMs } = options;
     // JSON would write NaN as null, and the semaphore would become a mutex.
-    if (permits !== undefined && !Number.isInteger(permits)) throw new LockUsageError("permits must be a whole number.");
+    if (permits !== undefined && !Number.isInteger(permits)) throw new LockUsageError("permits must be an integer.");
     checkSignal(options.signal);
     this.encodedName = encodeURIComponent(checkedName(name));
     this.ttlMs = milliseconds("ttlMs", ttlMs);
@@ -86,7 +86,7 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
 
 export function milliseconds(option: string, value: unknown): number {
   if (typeof value === "number" && value >= 0) return value;
-  throw new LockUsageError(`${option} must be a number of milliseconds, 0 or more; it is ${describe(value)}.`);
+  throw new LockUsageError(`${option} must be a number of milliseconds, 0 or more; received ${describe(value)}.`);
 }
 
 /** The message does not repeat the value, which may be a secret. */
@@ -102,15 +102,15 @@ function describe(value: unknown): string {
 /** Accepts the signals of other realms and libraries too. */
 function checkSignal(signal: unknown): void {
   if (signal === undefined || signal === null || (typeof signal === "object" && "throwIfAborted" in signal)) return;
-  throw new LockUsageError("signal must be an AbortSignal, such as the member signal of an AbortController.");
+  throw new LockUsageError("signal must be an AbortSignal, such as the signal property of an AbortController.");
 }
 
 function checkedName(name: unknown): string {
   if (typeof name !== "string" || !name || /\p{Surrogate}/u.test(name) || Buffer.byteLength(name) > longestName) {
-    throw new LockUsageError("The name of a lock must be a string of 1 to 1,024 bytes of UTF-8.");
+    throw new LockUsageError("The lock name must be a string of 1 to 1,024 bytes of UTF-8.");
   }
   if (name === "." || name === ".." || name.includes("\0")) {
-    throw new LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.");
+    throw new LockUsageError("The lock name cannot be '.' or '..', or contain NUL, because it is sent in a URL.");
   }
   return name;
 }

@@ -75,7 +75,7 @@ export class Wait {
       const began = performance.now();
       while (!ticket.isAdmitted()) {
         const leftMs = Math.max(began, lastAnswers.get(url) ?? began) + timeoutMs - performance.now();
-        if (leftMs <= 0) throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: ${url} answers no request.`);
+        if (leftMs <= 0) throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: ${url} is not responding.`);
         await ticket.wait(leftMs, this.signal);
       }
       try {

@@ -69,14 +69,14 @@ def test_a_lock_is_held_for_longer_than_its_ttl_although_renewals_fail(
     assert not service.find(name)
 
 
-def test_a_forced_release_ends_the_work(hold: Hold, service: Service, name: str) -> None:
+def test_a_forced_release_ends_the_work(hold: Hold, client: str, service: Service, name: str) -> None:
     holder = hold(ttl=6)
     holder.token()
 
     service.force(name)
 
     assert holder.outcome() == Outcome.LOST
-    assert "taken away" in holder.errors
+    assert ("taken away" if client == "redislock" else "force-released") in holder.errors
 
 
 @pytest.mark.parametrize("faults", [[], [lose_request]], ids=["first release", "repeated release"])

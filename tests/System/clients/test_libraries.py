@@ -83,8 +83,8 @@ def test_the_address_may_have_a_path(hold: Hold, proxy: Proxy) -> None:
 @pytest.mark.parametrize(
     ("path", "lock_name", "remedy"),
     [
-        ("/v1", "report", "Remove /v1 from the address"),
-        ("/v1/", "https://example.com/report", "Remove /v1 from the address"),
+        ("/v1", "report", "Remove /v1 from the URL"),
+        ("/v1/", "https://example.com/report", "Remove /v1 from the URL"),
         ("/api", "report", "must be the base path of the service"),
     ],
 )
@@ -133,8 +133,8 @@ def test_a_mistake_names_the_allowed_form(hold: Hold, client: str, proxy: Proxy)
         ({"name": ""}, "1 to 1,024 bytes"),
         ({"name": "\u00e9" * 513}, "1 to 1,024 bytes"),
         ({"name": "\ud800"}, "UTF-8"),
-        ({"name": ".."}, "cannot carry"),
-        ({"name": "a\0b"}, "cannot carry"),
+        ({"name": ".."}, "cannot be '.' or '..'"),
+        ({"name": "a\0b"}, "contain NUL"),
         ({"wait": -1}, "0 or more"),
         ({"wait": "10s"}, "0 or more"),
         ({"ttl": "30000"}, '"30000"' if client == "typescript" else "'30000'"),
