@@ -6,6 +6,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 [Tier.Unit]
 public sealed partial class LinkTests
 {
+    private const string DocumentationIndex = "docs/README.md";
     private const string UpgradeIndex = "docs/upgrading/README.md";
 
     internal static readonly IReadOnlyList<string> Documents =
@@ -26,12 +27,12 @@ public sealed partial class LinkTests
         Documents.SelectMany(path => PageNameInCodeSpan().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
 
     [Fact]
-    public void Readme_links_to_every_user_page()
+    public void Documentation_index_links_to_every_page()
     {
-        var userPages = RepositoryFiles.Find("docs", "*.md").Except(ContributorPages).Except(UpgradePages).Append(UpgradeIndex);
-
         // docs/redis.md only points to another page.
-        userPages.Except(["docs/redis.md"]).Except(GetLinkedFiles("README.md")).ShouldBeEmpty();
+        var pages = RepositoryFiles.Find("docs", "*.md").Except([DocumentationIndex, "docs/redis.md"]);
+
+        pages.Except(GetLinkedFiles(DocumentationIndex)).ShouldBeEmpty();
     }
 
     [Fact]
