@@ -30,6 +30,8 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [InlineData("src/RedisLocking.Fencing/Sql/MySql/Example.cs", "Fencing.Tests databases:mysql", "Server.Tests")]
     [InlineData("src/RedisLocking.Cli/Example.cs", "Cli.Tests Server.Tests native clients", "Tests AspNetCore.Tests pods")]
     [InlineData("charts/redis-locking/values.yaml", "Chart.Tests kubernetes pods", "Tests native")]
+    [InlineData("docs/example.js", "lint", "full")]
+    [InlineData("docs/example", "Repository.Tests:quick", "lint")]
     [InlineData("tests/System/platforms/Net11.props", "net11 wine", "Tests")]
     [InlineData("tests/System/model/example.pml", "models", "Server.Tests")]
     [InlineData("tests/RedisLocking.MediatR.Tests/Example.cs", "MediatR.Tests net11", "Fencing.Tests Server.Tests wine")]
@@ -70,6 +72,14 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         _repository.Change(file);
 
         (await _repository.GetSelectedTargetsAsync()).ShouldBe(["full"]);
+    }
+
+    [Fact]
+    public async Task Shell_script_without_an_extension_selects_lint()
+    {
+        await _repository.RunAsync("mkdir docs && echo '#!/bin/sh' >docs/example");
+
+        (await _repository.GetSelectedTargetsAsync()).ShouldContain("lint");
     }
 
     [Fact]

@@ -7,6 +7,7 @@
 #   a file of a part          all test projects of that part
 #   a file of a part in src   also the test projects of the parts that use it, except those in tests/System
 #   a Markdown page           the tests that read the page
+#   a script or a workflow    also lint
 #   a shared or unknown file  everything, with "tests/run.sh full"
 #
 # The "run" rows of the table add targets for specific parts and files.

@@ -1,11 +1,38 @@
 # shellcheck shell=bash
 # tests/run.sh lint
 #
-# Runs shellcheck on the scripts of the tests, and actionlint on the workflow.
+# Runs shellcheck on shell scripts, ESLint on JavaScript files, and actionlint on GitHub workflows.
+#
+# The command checks every such file that Git doesn't ignore, including untracked files. A script is identified by its extension or its first
+# line. The older files in tests/Support/lint/exempt.txt are skipped.
 
-[ $# -eq 0 ] || usage "'$1' is no option."
+. tests/Support/parts/linters.sh
+
+[ $# -eq 0 ] || usage "'$1' is not an option."
 require lint
 
-mapfile -t scripts < <(find tests \( -name bin -o -name obj -o -name node_modules \) -prune -o -name '*.sh' -print)
-check_program shellcheck . shellcheck --external-sources .ci/run "${scripts[@]}"
-check_program actionlint . "$(conda_bin actionlint)/actionlint" .github/workflows/*.yml
+exempt_list=tests/Support/lint/exempt.txt
+node_modules=$PWD/artifacts/tools/eslint/node_modules
+
+mapfile -t exempt_files < <(grep '^[^#]' $exempt_list)
+for file in "${exempt_files[@]}"; do
+  [ -f "$file" ] || stop "$file does not exist. Remove it from $exempt_list."
+done
+
+git ls-files -z --cached --others --exclude-standard >"${results:?}/lint-files" || stop "Cannot list the files. Run this command in a Git clone."
+
+shell_files=() javascript_files=() workflows=()
+while IFS= read -r -d '' file; do
+  find_linter "$file" || continue
+  is_among "$file" "${exempt_files[@]}" && continue
+  case $linter in
+    shellcheck) shell_files+=("$file") ;;
+    eslint) javascript_files+=("$file") ;;
+    actionlint) workflows+=("$file") ;;
+  esac
+done <"$results/lint-files"
+
+check_program shellcheck . shellcheck --external-sources --source-path=SCRIPTDIR -- "${shell_files[@]}"
+NODE_PATH=$node_modules check_program "eslint, JavaScript" . "$node_modules/.bin/eslint" --max-warnings 0 \
+  --config tests/Support/lint/eslint.config.cjs -- "${javascript_files[@]}"
+check_program actionlint . "$(conda_bin actionlint)/actionlint" "${workflows[@]}"

@@ -19,7 +19,7 @@ describe() {
     alerts) echo '2 min|the alerts of the chart in a real Prometheus' ;;
     kubernetes) echo '2 min|the chart on a real API server, and its replicated Redis' ;;
     pods) echo '20 min|the images, the chart in real pods, and docker-compose.yml; 8 min if the images are built' ;;
-    lint) echo '10 s|shellcheck on the scripts of the tests, actionlint on the workflow' ;;
+    lint) echo '30 s|shellcheck on shell scripts, ESLint on JavaScript files, actionlint on workflows' ;;
     faults) echo '60 min|a long fault campaign over all topologies' ;;
     simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
     dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;

@@ -16,7 +16,7 @@ needs_of() {
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     models) echo spin gcc ;;
-    lint) echo shellcheck actionlint ;;
+    lint) echo git shellcheck actionlint node npm eslint ;;
     simulate) echo dotnet git ;;
     faults | local | least | outages) echo dotnet redis-server ;;
     dotnet-test) echo dotnet redis-server git ;;
@@ -100,6 +100,7 @@ tools_script() {
   case $1 in
     client-generators) echo tests/RedisLocking.Server.Tests/Clients/Tools/install.sh ;;
     chart-tools) echo tests/System/RedisLocking.Chart.Tests/Tools/install.sh ;;
+    eslint) echo tests/Support/lint/install-eslint.sh ;;
     net11-runtime) echo tests/System/platforms/install-net11.sh ;;
     windows-runtime) echo tests/System/platforms/install-windows.sh ;;
     *) return 1 ;;

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Selects the targets for a list of changed files. changed.sh describes the rules.
 
+. tests/Support/parts/linters.sh
+
 is_page() {
   [[ $1 == *.md ]]
 }
@@ -61,6 +63,9 @@ select_for_files() {
   done
   for part in "${changed_parts[@]}"; do get_triggered_targets "$part"; done
   select_by_pattern "$@"
+  for file in "$@"; do
+    if find_linter "$file"; then echo lint; fi
+  done
 }
 
 select_everything() {
