@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# tests/run.sh                       calls "dotnet test": the tests that need no server, or one Redis
+# tests/run.sh                       runs "dotnet test": the tests that need at most one Redis server
 # tests/run.sh changed [COMMIT]      the tests that your changes can affect
 # tests/run.sh only TARGET...        specific projects, classes or commands
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
-# tests/run.sh ci [TARGET]...        what CI runs: every tier, and the commands that depend on most changes
-# tests/run.sh full [STAGE]...       what CI runs, and all other commands below but faults and simulate
-# tests/run.sh list                  each target, its time, and the programs that are missing for it
-# tests/run.sh install [TARGET]...   installs the missing programs. No other command does
+# tests/run.sh ci [TARGET]...        what CI runs: every tier, and the commands that most changes affect
+# tests/run.sh full [STAGE]...       what CI runs, and all other commands below except faults and simulate
+# tests/run.sh list                  each target, its duration, and its missing programs
+# tests/run.sh install [TARGET]...   installs the missing programs. The other commands only report them
 #
 # tests/run.sh databases|servers|native|clients|alerts|kubernetes|pods|net11|wine|lint|models|faults|simulate [OPTION]...
 #
 # "tests/run.sh COMMAND --help" describes a command. Each is a file in tests/Support/parts. The tests start their own servers on free
-# loopback ports and never touch another one.
+# loopback ports and don't use existing servers.
 set -uo pipefail
 
 case ${1:-} in
@@ -41,5 +41,5 @@ case $1 in
   system | campaign) run_and_summarize suite "$@" ;;
   ci | full | only | databases | servers | native | clients | alerts | kubernetes | pods | net11 | wine | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
-  *) usage "'$1' is no command." tests/run.sh ;;
+  *) usage "'$1' is not a command." tests/run.sh ;;
 esac

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # tests/run.sh alerts [--no-build]
 #
-# Lets each alert of the Helm chart fire in a real Prometheus, and checks that none fires on an idle installation.
+# Triggers each alert of the Helm chart in Prometheus, and checks that none fires on an idle installation.
 #
-# Prometheus scrapes real servers on a real Redis, with the rules that the chart renders. Only their durations are shorter
+# Prometheus scrapes running service instances that use Redis, and evaluates the chart's rules with shortened durations
 # (Prometheus.SecondsPerMinute in tests/System/RedisLocking.Chart.Tests/Monitoring).
 
 case $* in
   '' | --no-build) ;;
-  *) usage "'$*' is no option." ;;
+  *) usage "'$*' is not an option." ;;
 esac
 
 require alerts

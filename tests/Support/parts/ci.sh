@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # tests/run.sh ci [TARGET]...
 #
-# Runs what CI runs. A skip is a failure, except on other servers. With targets, it runs only these, as in: tests/run.sh ci Tests:least
+# Runs what CI runs. A skipped test is a failure, except in the "servers" command. To run only some targets, specify them: tests/run.sh ci Tests:least
 #
-#   Tier=Unit, Tier=Redis        the target dotnet-test, which calls "dotnet test" on the Release build
+#   Tier=Unit, Tier=Redis        the dotnet-test target, which calls "dotnet test" on the Release build
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
-#   Category=Databases           the command databases, on MongoDB
+#   Category=Databases           the "databases" command, on MongoDB
 #
 # It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, .NET 11, the newest Redis and Valkey, the native
-# file of the tool, the clients and the linters. "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
+# executable of the tool, the clients and the linters. "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE
@@ -29,7 +29,7 @@ run_command suite ci
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
 . tests/Support/parts/jobs.sh
 tune_for_short_programs
-suite=ci run_queue 2 <<JOBS || stop "A command did not run to its end."
+suite=ci run_queue 2 <<JOBS || stop "A command did not run to completion."
 run_command net11
 run_command native --no-build
 run_command databases mongodb --no-build

@@ -1,17 +1,17 @@
 # shellcheck shell=bash
 # tests/run.sh clients [--no-build] [-- OPTION...]
 #
-# Checks the clients for Python and TypeScript. The Python is the oldest that is supported.
+# Checks the Python and TypeScript clients, using the oldest supported version of Python.
 #
-# It runs their linters and type checkers, packs both, and installs the packed files outside the repository. Then the cases in tests/System/clients
-# run against them and against "redislock run --server". The options after "--" go to pytest, as in: -- -k 'typescript and restart'
+# It runs their linters and type checkers, packs both clients, and installs the packages outside the repository. Then the tests in tests/System/clients
+# run against them and against "redislock run --server". Options after "--" are passed to pytest, as in: -- -k 'typescript and restart'
 
 builds=true
 while [ $# -gt 0 ]; do
   case $1 in
     --no-build) builds=false ;;
     --) options=("${@:2}") && break ;;
-    *) usage "'$1' is no option." ;;
+    *) usage "'$1' is not an option." ;;
   esac
   shift
 done
@@ -40,14 +40,14 @@ install_typescript_client() {
 
 run_cases() {
   local status total failed xml=$results/cases.xml log=$results/cases.log
-  printf '\n== The cases\n'
+  printf '\n== Client tests\n'
   # They mostly wait, so more of them run at a time than there are cores.
   "$python_tools/pytest" tests/System/clients --quiet --numprocesses 6 --dist worksteal --basetemp "$results/pytest" --junitxml "$xml" \
     "${options[@]}" </dev/null | tee "$log"
   status=$?
   total=$(sum_attribute testsuite tests "$xml")
   failed=$(($(sum_attribute testsuite failures "$xml") + $(sum_attribute testsuite errors "$xml")))
-  skips_fail=true judge "the cases" $status "$total" $((total - failed - $(sum_attribute testsuite skipped "$xml"))) $failed "$log" "$(tail -n 50 "$log")"
+  skips_fail=true judge "client tests" $status "$total" $((total - failed - $(sum_attribute testsuite skipped "$xml"))) $failed "$log" "$(tail -n 50 "$log")"
 }
 
 require clients
@@ -59,8 +59,8 @@ if $builds; then
 fi
 
 cp -r tests/System/clients/programs "$CLIENTS_INSTALLATION"
-(cd "$CLIENTS_INSTALLATION" && install_python_client) || stop "The client for Python could not be packed and installed."
-(cd "$CLIENTS_INSTALLATION" && install_typescript_client) || stop "The client for TypeScript could not be compiled, packed and installed."
+(cd "$CLIENTS_INSTALLATION" && install_python_client) || stop "The Python client could not be packed and installed."
+(cd "$CLIENTS_INSTALLATION" && install_typescript_client) || stop "The TypeScript client could not be compiled, packed and installed."
 
 python_tests=(tests/System/clients tests/System/pods/clients)
 check_program "ruff" . "$python_tools/ruff" check src/python "${python_tests[@]}"
@@ -68,6 +68,6 @@ check_program "ruff format" . "$python_tools/ruff" format --diff src/python "${p
 check_program "mypy" . "$python_tools/mypy" --strict src/python/redislocking "${python_tests[@]}"
 check_program "tsc" src/typescript "$node_tools/tsc" --noEmit
 check_program "eslint" src/typescript "$node_tools/eslint" --max-warnings 0
-check_program "eslint, the programs" "$CLIENTS_INSTALLATION" "$node_tools/eslint" --max-warnings 0 \
+check_program "eslint, test programs" "$CLIENTS_INSTALLATION" "$node_tools/eslint" --max-warnings 0 \
   --config "$root/src/typescript/eslint.config.js" crowd.ts holder.ts
 run_cases

@@ -38,7 +38,7 @@ run_command() {
   case $status in
     0 | "$stopped") ;;
     "$bad_usage") exit $bad_usage ;;
-    *) record "$1" 0 1 0 "It ended with exit code $status." ;;
+    *) record "$1" 0 1 0 "The command exited with code $status." ;;
   esac
 }
 

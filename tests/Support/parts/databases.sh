@@ -8,7 +8,7 @@
 #           sqlserver   the contracts of the SQL fence and of EF Core, and the oracle, on the server in SQLSERVER_CONNECTION_STRING.
 #                       Its user needs CREATE ANY DATABASE, ALTER ANY CONNECTION and VIEW SERVER STATE
 #
-# The default is mongodb and mysql. The options after "--" go to xunit, as in: -- -method '*killed*'
+# The default is mongodb and mysql. Options after "--" are passed to xunit, as in: -- -method '*killed*'
 
 # One line for each run: the project, and the classes.
 runs_of() {
@@ -26,7 +26,7 @@ while [ $# -gt 0 ]; do
     mongodb | mysql | sqlserver) databases+=("$1") ;;
     --no-build) builds=false ;;
     --) options=("${@:2}") && break ;;
-    *) usage "'$1' is no database and no option." ;;
+    *) usage "'$1' is not a database or an option." ;;
   esac
   shift
 done

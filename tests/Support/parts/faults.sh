@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # tests/run.sh faults [--minutes N] [--seed S] [--topology NAME] [--faults WORD,WORD] [--client least|newest|VERSION] [--no-build]
 #
-# A long fault campaign over all topologies.
+# Runs a long fault campaign on all topologies.
 #
-# Default: 60 minutes, seed 1, all faults, the newest StackExchange.Redis. --faults plays those whose names contain one of the words.
-# Prints the counts of each topology as it ends, and a table of all at the end; the exit code is 0 if there was no violation. A
+# Default: 60 minutes, seed 1, all faults, the newest StackExchange.Redis. --faults injects only the faults whose names contain one of the words.
+# Prints the counts for each topology when it completes, and a summary table at the end. The exit code is 0 if there was no violation. A
 # violation is printed with its seed and the shortest excerpt, and drawn as an SVG whose path is printed.
-# With --no-build it uses the last build and its client, so several campaigns can run at the same time.
+# With --no-build it uses the last build and its client, so multiple campaigns can run concurrently.
 
 require faults
 set -e
@@ -20,7 +20,7 @@ builds=true
 arguments=(campaign)
 while (($#)); do
   if [[ $1 == --client ]]; then
-    client=${2:?--client needs least, newest or a version}
+    client=${2:?--client requires least, newest or a version}
     shift
   elif [[ $1 == --no-build ]]; then
     builds=false

@@ -4,8 +4,8 @@
 # Installs the programs that are missing for the targets, by default for all that CI runs. A target is a name from "tests/run.sh list", a
 # target of "tests/run.sh only", a database, or a server such as conda:redis=7.
 #
-# As root it installs the packages of Debian or Ubuntu. Otherwise it prints the command for them. micromamba installs the packages of
-# conda-forge into artifacts. The tools from npm and NuGet go below ${XDG_CACHE_HOME:-~/.cache}.
+# When run as root, it installs Debian or Ubuntu packages. Otherwise, it prints the apt-get command. ESLint and the packages from
+# conda-forge are installed in artifacts. Other tools from npm and NuGet are installed under ${XDG_CACHE_HOME:-~/.cache}.
 
 debian_packages() {
   case $1 in
@@ -61,7 +61,7 @@ install_debian_packages() {
     if is_among chromium "${needs[@]}" && is_present chromium && ! has_program chromium-headless-shell; then packages+=(chromium-headless-shell); fi
     [ ${#packages[@]} -eq 0 ] || install_as_root "${packages[@]}"
   elif [ ${#packages[@]} -gt 0 ]; then
-    advice+=("Install the system's packages, and run this again. On Debian: sudo apt-get install ${packages[*]}")
+    advice+=("Install the system packages, and run this command again. On Debian: sudo apt-get install ${packages[*]}")
   fi
 }
 
@@ -102,7 +102,7 @@ for need in "${missing[@]}"; do
 done
 
 read -ra missing < <(missing_for "$@")
-[ ${#missing[@]} -gt 0 ] || { echo "Nothing is missing." && exit 0; }
-if is_among dotnet "${missing[@]}"; then advice+=("Install the .NET SDK that global.json names."); fi
+[ ${#missing[@]} -gt 0 ] || { echo "All required programs are installed." && exit 0; }
+if is_among dotnet "${missing[@]}"; then advice+=("Install the .NET SDK that global.json specifies."); fi
 printf '%s\n' "Still missing: ${missing[*]}" "${advice[@]}" >&2
 exit 1

@@ -48,7 +48,7 @@ prepare_test_environment() {
 record_unfinished_targets() {
   local target
   for target in "$@"; do
-    grep -qs "^$target: " "$results/summary" || record "$target" 0 1 0 "It did not run to its end."
+    grep -qs "^$target: " "$results/summary" || record "$target" 0 1 0 "The target did not run to completion."
   done
 }
 

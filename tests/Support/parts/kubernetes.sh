@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # tests/run.sh kubernetes [STAGE]... [--no-build] [--only TEXT]
 #
-# Tests the chart where the system tier cannot:
+# Runs the Helm chart tests that the system tier doesn't include:
 #
 # STAGE scripts       shellcheck on the chart's scripts
 #       cluster       installs and upgrades on a real API server with its controllers. There is no kubelet, so no pod runs
 #       replication   runs the replicated Redis as processes, from the rendered scripts and settings, with the service in front of it
 #
-# The default is all three. --only runs the checks of the cluster whose names contain the text.
+# The default is all three. --only runs the cluster checks whose names contain the text.
 # Everything listens on loopback addresses.
 
 . tests/System/kubernetes/cluster.sh
@@ -18,7 +18,7 @@
 . tests/System/kubernetes/replication.sh
 
 check_scripts() {
-  check "The scripts of the chart pass shellcheck" \
+  check "The chart's scripts pass shellcheck" \
     shellcheck --external-sources --source-path=SCRIPTDIR "$chart"/files/replication/*.sh "$chart/files/refuse-replica-data.sh"
   report scripts
 }

@@ -1,21 +1,21 @@
 # shellcheck shell=bash
 # tests/run.sh list
 #
-# Prints each command and target, what it checks, its rough time on two cores, and the programs that are missing for it.
+# Prints each command and target, what it checks, its approximate duration on two cores, and the programs that are missing for it.
 
 # The time is without the build. That of a project is for all of its tiers, so one tier takes less.
 describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
-    campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
+    campaign) echo '10 min|short fault and volume campaigns, and the models' ;;
     ci) echo '50 min|the build, every tier, lint, MongoDB, servers, native, clients and net11' ;;
     full) echo '2 h|ci, all tests on the oldest supported client, all outage cases, MySQL, models, alerts, kubernetes, pods and wine' ;;
     net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
     wine) echo '15 min|the demo, the tool, and the quick tests of Locks and Requests on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
-    native) echo '2 min|redislock as one native file' ;;
-    clients) echo '2 min|the clients for Python and TypeScript' ;;
+    native) echo '2 min|redislock as a native executable' ;;
+    clients) echo '2 min|the Python and TypeScript clients' ;;
     alerts) echo '2 min|the alerts of the chart in a real Prometheus' ;;
     kubernetes) echo '2 min|the chart on a real API server, and its replicated Redis' ;;
     pods) echo '20 min|the images, the chart in real pods, and docker-compose.yml; 8 min if the images are built' ;;
@@ -23,7 +23,7 @@ describe() {
     faults) echo '60 min|a long fault campaign over all topologies' ;;
     simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
     dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;
-    models) echo '9 min|the models of the protocols, with spin' ;;
+    models) echo '9 min|the protocol models, with spin' ;;
     *:least) echo "$(describe "${1%:*}" | cut -d '|' -f 1)|${1%:*} on the oldest supported StackExchange.Redis" ;;
     FaultTests) echo '4 min|Sentinel, Cluster, quorum and TLS under faults' ;;
     Tests) echo '5 min|the engine' ;;
@@ -39,12 +39,12 @@ describe() {
     ExactlyOnce.Tests) echo '2 min|servers that are stopped or killed during a registration' ;;
     Chart.Tests) echo '2 min|the rendered Helm chart' ;;
     Analyzers.Tests) echo '2 min|the analyzers' ;;
-    AspNetCore.Tests) echo '1 min|endpoints on several servers and in a browser' ;;
+    AspNetCore.Tests) echo '1 min|endpoints on multiple application instances and in a browser' ;;
     Fencing.Tests) echo '1 min|the SQL fence on PostgreSQL and MariaDB' ;;
-    Migration.Tests) echo '1 min|the adapters, and a change of the library under load' ;;
-    SetUp.Tests) echo '1 min|right and wrong set-ups as applications' ;;
+    Migration.Tests) echo '1 min|the adapters, and switching libraries under load' ;;
+    SetUp.Tests) echo '1 min|applications with valid and invalid setups' ;;
     Simulation.Tests) echo '1 min|the engine in virtual time' ;;
-    TestSupport.Tests) echo '20 s|the servers and proxies of the tests' ;;
+    TestSupport.Tests) echo '20 s|the test servers and proxies' ;;
     *) echo "1 min|the package RedisLocking.${1%.Tests}" ;;
   esac
 }
@@ -58,15 +58,15 @@ print_target() {
   [ -z "$missing" ] || printf '%37smissing: %s\n' '' "${missing// /, }"
 }
 
-[ $# -eq 0 ] || usage "'$1' is no option."
+[ $# -eq 0 ] || usage "'$1' is not an option."
 
-echo "Commands, with their time on two cores after the build:"
+echo "Commands, with their duration on two cores after the build:"
 for target in system campaign ci full net11 wine databases servers native clients alerts kubernetes pods lint models faults simulate; do
   print_target $target
 done
 
-printf '\nParts of system, campaign and ci. The time of a project is for all of its tiers:\n'
+printf '\nTargets of system, campaign and ci. The duration of a project includes all of its tiers:\n'
 for target in $(targets_of ci); do
   print_target "$target" "$(for suite in system campaign ci; do belongs_to $suite "$target" && echo $suite; done | xargs)"
 done
-printf '\n"tests/run.sh install [TARGET]..." installs what is missing.\n'
+printf '\n"tests/run.sh install [TARGET]..." installs the missing programs.\n'

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # tests/run.sh native [all] [--no-build] [-- OPTION...]
 #
-# Builds redislock as one native file, and runs the tests of the tool on that file.
+# Builds redislock as a native executable, and runs the tool's tests against it.
 #
-# Without "all", it runs the classes that reach each part which the compiler could leave out: signals, tables, JSON, scripts, HTTP and time zones.
-# --no-build skips the build of the tests, and never that of the file. The options after "--" go to xunit.
+# Without "all", it runs the test classes that cover code that trimming could remove: signals, tables, JSON, scripts, HTTP and time zones.
+# --no-build skips building the tests, but still builds the executable. Options after "--" are passed to xunit.
 
 classes=() builds=true
 for class in Run Signal Crash CronOverRedis Terminal Inspection Completion DoctorCommand Service; do classes+=(-class "*.${class}Tests"); done
@@ -14,12 +14,12 @@ while [ $# -gt 0 ]; do
     all) classes=(-class '*') ;;
     --no-build) builds=false ;;
     --) options=("${@:2}") && break ;;
-    *) usage "'$1' is no option." ;;
+    *) usage "'$1' is not an option." ;;
   esac
   shift
 done
 
 require native
 if $builds; then build_projects Cli.Tests; fi
-eng/build-redislock.sh || stop "The build of the native file failed."
-REDISLOCK_UNDER_TEST=$PWD/artifacts/redislock/redislock run_tests "native file" Cli.Tests net10.0 "${classes[@]}"
+eng/build-redislock.sh || stop "The build of the native executable failed."
+REDISLOCK_UNDER_TEST=$PWD/artifacts/redislock/redislock run_tests "native executable" Cli.Tests net10.0 "${classes[@]}"

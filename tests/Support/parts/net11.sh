@@ -4,7 +4,7 @@
 # Runs the demo, the tool and the quick tests of the framework integrations on .NET 11 and EF Core 11. It requires only the .NET 10 SDK.
 #
 # STAGE is demo, tool, AspNetCore.Tests, GeneratedEndpoints.Tests, MediatR.Tests or EntityFrameworkCore.Tests. The default is all of them.
-# The options after "--" go to xunit.
+# Options after "--" are passed to xunit.
 
 . tests/Support/parts/platforms.sh
 

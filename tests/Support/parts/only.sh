@@ -4,7 +4,7 @@
 # Builds only the projects that the targets need, and runs the targets. A skipped test is a failure.
 #
 # TARGET  PROJECT            all tiers of a test project, as in Hosting.Tests
-#         PROJECT:quick      only its tiers Unit and Redis
+#         PROJECT:quick      only its Unit and Redis tiers
 #         PROJECT:NAME,...   only these classes or folders, as in Tests:Leases,TurnTests
 #         PROJECT:least      all tiers on the oldest supported StackExchange.Redis
 #         Benchmarks:build, models, lint, databases:mysql, databases:mongodb, native, servers, clients,
@@ -18,7 +18,7 @@ build_required_projects() {
   local target projects
   mapfile -t projects < <(for target in "${targets[@]}"; do get_required_projects "$target"; done)
   [ ${#projects[@]} -gt 0 ] || return 0
-  printf '\n== The build\n'
+  printf '\n== Building\n'
   RunAnalyzers=$runs_analyzers measure "the build" build_targets "${projects[@]}" || exit "${stopped:?}"
   record "the build" 1 0 0
 }

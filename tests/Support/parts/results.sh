@@ -17,10 +17,10 @@ judge() {
   echo "$passed passed, $failed failed, $skipped skipped"
   # Options of the caller may select no test.
   if [ "$failed" -eq 0 ] && { [ "$status" -ne 0 ] || [ $((total + ${#options[@]})) -eq 0 ]; }; then
-    failed=1 details="It ended with exit code $status after $total tests."$'\n'$(tail -n 50 "$log")
+    failed=1 details="The test runner exited with code $status after $total tests."$'\n'$(tail -n 50 "$log")
   fi
   if [ "$skipped" -gt 0 ] && ${skips_fail:-false}; then
-    details="It skipped $skipped tests, and each counts as a failure."$'\n'$details
+    details="$skipped tests were skipped. A skipped test is treated as a failure."$'\n'$details
     failed=$((failed + skipped)) skipped=0
   fi
   record "$title" "$passed" "$failed" "$skipped" "$details"

@@ -1,26 +1,26 @@
 # shellcheck shell=bash
 # tests/run.sh servers SUITE SERVER... [--profile NAME]... [--no-build] [-- OPTION...]
 #
-# Runs tests on other servers than the tiers do:
+# Runs tests on the specified Redis or Valkey servers:
 #
-# SUITE   features     a short check of each feature, on the least and the newest client
+# SUITE   features     a short check of each feature, on the oldest supported and the newest StackExchange.Redis
 #         contracts    the contracts of the locks and of the versioned values
-#         all          also the other tests of the engine and of the store. They start servers of their own kind, so they take no profile
+#         all          also the other tests of the engine and of the store. They configure their own servers, so --profile isn't supported
 # SERVER  local        the redis-server of this machine
 #         conda:NAME=VERSION   conda-forge's NAME-server, as in conda:valkey=9. "tests/run.sh install conda:valkey=9" installs it
 #         docker:IMAGE         an image, as in docker:redis:6.2. Docker Desktop needs "Enable host networking"
 #
 # --profile chooses standalone, cluster, or the rules of a managed service (RedisLocking.TestSupport/Vendors/VendorProfile.cs). The default is
-# standalone and cluster. The options after "--" go to xunit, as in: -- -method '*Semaphore*'
+# standalone and cluster. Options after "--" are passed to xunit, as in: -- -method '*Semaphore*'
 #
-# A test that needs a newer server is skipped, also in CI.
+# A test that needs a newer server is skipped, even in CI.
 
 # shellcheck disable=SC2034 # results.sh reads it.
 skips_fail=false
 
 pull_image() {
   local said
-  said=$(docker version 2>&1 >/dev/null) || stop "$1 needs Docker, and no Docker daemon answered: $said"
+  said=$(docker version 2>&1 >/dev/null) || stop "$1 requires Docker, but the Docker daemon did not respond: $said"
   docker image inspect "$1" >/dev/null 2>&1 || docker pull "$1" || stop "The image $1 is not on this machine and could not be pulled."
 }
 
@@ -45,7 +45,7 @@ version_of() {
 run_features() {
   local profile classes=()
   for profile in "${profiles[@]}"; do classes+=(-class "*.${profile//-/}Tests"); done
-  run_tests "$1, least client" Vendors.Tests least-client "${classes[@]}" &
+  run_tests "$1, oldest client" Vendors.Tests least-client "${classes[@]}" &
   run_tests "$1, newest client" Vendors.Tests net10.0 "${classes[@]}"
   wait
 }
@@ -68,8 +68,8 @@ case $suite in
   features) projects=(Vendors.Tests) ;;
   contracts) projects=(ContractTests Optimistic.Tests) ;;
   all) projects=(ContractTests Tests Optimistic.Tests) ;;
-  '') usage "Name a suite: features, contracts or all." ;;
-  *) usage "'$suite' is no suite." ;;
+  '') usage "Specify a suite: features, contracts or all." ;;
+  *) usage "'$suite' is not a suite. Use features, contracts or all." ;;
 esac
 shift
 
@@ -79,25 +79,25 @@ while [ $# -gt 0 ]; do
   case $1 in
     local | conda:?*=?* | docker:?*) servers+=("$1") ;;
     --profile)
-      [ "$suite" != all ] || usage "The suite 'all' takes no profile."
-      grep -qxF -- "${2:-}" <<<"$known_profiles" || usage "'${2:-}' is no profile. The profiles: $(xargs <<<"$known_profiles")"
+      [ "$suite" != all ] || usage "The suite 'all' does not support --profile."
+      grep -qxF -- "${2:-}" <<<"$known_profiles" || usage "'${2:-}' is not a profile. Use one of: $(xargs <<<"$known_profiles")"
       profiles+=("$2")
       shift
       ;;
     --no-build) builds=false ;;
     --) options=("${@:2}") && break ;;
-    *) usage "'$1' is no server and no option." ;;
+    *) usage "'$1' is not a server or an option." ;;
   esac
   shift
 done
-[ ${#servers[@]} -gt 0 ] || usage "Name a server."
+[ ${#servers[@]} -gt 0 ] || usage "Specify a server."
 [ ${#profiles[@]} -gt 0 ] || profiles=(standalone cluster)
 
 require "${servers[@]}"
 titles=()
 for server in "${servers[@]}"; do
   [[ $server != docker:* ]] || pull_image "${server#docker:}"
-  version=$(version_of "$server") || stop "The server $server does not start."
+  version=$(version_of "$server") || stop "The server $server failed to start."
   titles+=("$server ($version)")
 done
 

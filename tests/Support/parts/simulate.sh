@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# tests/run.sh simulate [--first S] [--seeds N] [--lines L]   runs N seeds from S on. A failure prints its seed and the last L lines of its trace.
-# tests/run.sh simulate bugs                                  plants each bug of RedisLocking.Simulation.Tests/Bugs in a copy, where the seeds
-#                                                             of the suite must find it
+# tests/run.sh simulate [--first S] [--seeds N] [--lines L]   runs N seeds, starting at S. A failure prints its seed and the last L lines of its trace.
+# tests/run.sh simulate bugs                                  applies each patch in RedisLocking.Simulation.Tests/Bugs to a copy of the source,
+#                                                             and checks that the test suite's seeds detect the bug
 #
-# The simulation of the engine, with other seeds than those of the suite. Default: a million seeds from 1 on, and 40 lines.
+# Runs the engine simulation with a custom range of seeds. The default is a million seeds, starting at 1, and 40 lines.
 
 require simulate
 set -e
@@ -42,12 +42,12 @@ fi
 
 first=1 seeds=1000000 lines=40
 while (($#)); do
-  [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || usage "'$1' needs a whole number from 1 to 999999999."
+  [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || usage "'$1' requires an integer from 1 to 999999999."
   case $1 in
     --first) first=$2 ;;
     --seeds) seeds=$2 ;;
     --lines) lines=$2 ;;
-    *) usage "'$1' is no option." ;;
+    *) usage "'$1' is not an option." ;;
   esac
   shift 2
 done

@@ -2,7 +2,7 @@
 # tests/run.sh system [TARGET]...     the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...   the short campaigns and the models
 #
-# Both build first, and a skip is a failure. "tests/run.sh list" names the targets, as in: tests/run.sh system Cli.Tests Tests:least
+# Both commands build first. A skipped test is a failure. "tests/run.sh list" prints the targets. Example: tests/run.sh system Cli.Tests Tests:least
 
 . tests/Support/parts/jobs.sh
 
@@ -12,10 +12,10 @@ patient_targets=(Analyzers.Tests)
 # Builds the engine's projects, and then the rest of the solution while their tests run.
 run_solution() {
   local target patient=() queue=()
-  printf '\n== The build of the engine\n'
+  printf '\n== Building the engine\n'
   measure "the build of the engine" build_targets "${engine_targets[@]:?}" || { stop_compiler; exit "${stopped:?}"; }
 
-  printf '\n== The tests, and the rest of the build\n'
+  printf '\n== Running the tests and building the remaining projects\n'
   for target in "${targets[@]}"; do
     if is_among "$target" "${engine_targets[@]}"; then
       queue+=("now $target")
@@ -31,7 +31,7 @@ run_solution() {
 }
 
 run_targets() {
-  printf '\n== The build\n'
+  printf '\n== Building\n'
   measure "the build" build_targets "${targets[@]}" || { stop_compiler; exit "$stopped"; }
   stop_compiler
   printf 'now %s\n' "${targets[@]}" | run_queue $lanes
@@ -41,7 +41,7 @@ suite=$1
 shift
 mapfile -t targets < <(targets_of "$suite")
 for target in "$@"; do
-  is_among "$target" "${targets[@]}" || usage "'$target' is not a target of $suite. The targets: ${targets[*]}"
+  is_among "$target" "${targets[@]}" || usage "'$target' is not a target of $suite. Use one of: ${targets[*]}"
 done
 [ $# -eq 0 ] || targets=("$@")
 require "${@:-$suite}"

@@ -3,7 +3,7 @@
 #
 # Runs the demo, the tool and the quick tests of Locks and Requests on the Windows build of .NET, under Wine.
 #
-# STAGE is demo, tool, or a test project of these parts, such as Hosting.Tests. The default is all of them. The options after "--" go to xunit.
+# STAGE is demo, tool, or a test project of these parts, such as Hosting.Tests. The default is all of them. Options after "--" are passed to xunit.
 # tests/System/platforms/wine-exclusions.txt lists the tests that Wine can't run. As on a Windows machine without Docker, the tests use Garnet, and skip
 # what it doesn't support.
 

@@ -81,13 +81,13 @@ has() {
 says() {
   local said
   said=$("${@:2}" 2>&1) || { echo "$said" && return 1; }
-  [[ $said == *"$1"* ]] || { echo "It did not say '$1': $said" && return 1; }
+  [[ $said == *"$1"* ]] || { echo "The output does not contain '$1': $said" && return 1; }
 }
 
 # Sets $refusal: fails_with TEXT COMMAND...
 fails_with() {
-  if refusal=$("${@:2}" 2>&1); then echo "It was not refused: ${*:2}" && return 1; fi
-  [[ $refusal == *"$1"* ]] || { echo "The refusal does not say '$1': $refusal" && return 1; }
+  if refusal=$("${@:2}" 2>&1); then echo "The command succeeded, but was expected to fail: ${*:2}" && return 1; fi
+  [[ $refusal == *"$1"* ]] || { echo "The error does not contain '$1': $refusal" && return 1; }
 }
 
 create_restricted_namespace() {

@@ -52,9 +52,10 @@ protects_single_redis() {
 
 check_installs() {
   local commit
-  check "The namespace refuses a pod without restrictions" refuses_plain_pod
-  check "The default installs, its pods are admitted, and its Secrets outlive it" installs_and_uninstalls 1
-  check "The replicated Redis installs, its pods are admitted, and its Secrets outlive it" installs_and_uninstalls 3 --set redis.replication.enabled=true
+  check "The namespace rejects an unrestricted pod" refuses_plain_pod
+  check "The default configuration installs, its pods are admitted, and its Secrets remain after uninstalling" installs_and_uninstalls 1
+  check "The replicated Redis installs, its pods are admitted, and its Secrets remain after uninstalling" \
+    installs_and_uninstalls 3 --set redis.replication.enabled=true
   check "A disruption budget protects the single Redis" protects_single_redis
   for commit in "${releases[@]}"; do
     check "An installation of $commit upgrades and rolls back" upgrades_from "$commit"

@@ -85,8 +85,8 @@ spreads_over_nodes() {
 }
 
 check_replication() {
-  check "Replication is switched on with the data of pod 0, and not off by accident" switches_on
-  check "Replication is switched on for a released StatefulSet, after the step that the refusal names" switches_released_on "${releases[0]}"
-  check "A drain may take one pod of the replicated Redis at a time" lets_one_pod_go
+  check "Replication is enabled with the data of pod 0, and cannot be disabled accidentally" switches_on
+  check "Replication is enabled for a released StatefulSet after the step that the error describes" switches_released_on "${releases[0]}"
+  check "A drain can evict only one pod of the replicated Redis at a time" lets_one_pod_go
   check "No two pods of the replicated Redis share a node" spreads_over_nodes
 }

@@ -61,8 +61,8 @@ keeps_moved_locks() {
 
 check_rollbacks() {
   check "A rollback replaces a Redis pod with a wrong image" cures_wrong_image
-  check "An upgrade tells how a released StatefulSet gets that cure" tells_how_to_cure_released "${releases[0]}"
-  check "A rollback does not bring back a replaced admin key, with client-side apply" keeps_replaced_admin_key false
-  check "A rollback does not bring back a replaced admin key, with server-side apply" keeps_replaced_admin_key true
+  check "An upgrade explains how to enable that replacement for a released StatefulSet" tells_how_to_cure_released "${releases[0]}"
+  check "A rollback does not restore a replaced admin key, with client-side apply" keeps_replaced_admin_key false
+  check "A rollback does not restore a replaced admin key, with server-side apply" keeps_replaced_admin_key true
   check "A rollback does not move the locks back, unless it is allowed" keeps_moved_locks
 }

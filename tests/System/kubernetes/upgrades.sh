@@ -105,18 +105,18 @@ check_upgrades() {
   local commit
   # Later charts cannot be installed with an empty list.
   for commit in "${releases[@]:0:2}"; do
-    check "An empty list of prefixes widens no key of $commit" refuses_emptied_prefixes "$commit"
+    check "An empty list of prefixes does not extend the access of a key from $commit" refuses_emptied_prefixes "$commit"
   done
   for commit in "${releases[@]}"; do
-    check "Generated Secrets of $commit stay when they are named as existing ones" keeps_secrets_in_use install_released "$commit"
-    check "A move of the locks of $commit needs a confirmation" confirms_a_move "$commit"
+    check "Generated Secrets of $commit are retained when they are specified as existing Secrets" keeps_secrets_in_use install_released "$commit"
+    check "Moving the locks of $commit requires confirmation" confirms_a_move "$commit"
   done
-  check "Generated Secrets stay when they are named as existing ones" keeps_secrets_in_use install
-  check "Generated Secrets stay when the installation is renamed" keeps_secrets_of_a_former_name "${releases[0]}"
+  check "Generated Secrets are retained when they are specified as existing Secrets" keeps_secrets_in_use install
+  check "Generated Secrets are retained when the installation is renamed" keeps_secrets_of_a_former_name "${releases[0]}"
   check "Other lists that allow everything when they are emptied need a confirmation" confirms_emptied_lists
   check "A parent chart can add an alias, and confirm a move" confirms_a_move_in_a_parent_chart
-  check "Another Sentinel, a password and TLS are no move" knows_what_is_no_move
-  check "Too much memory and immutable fields are refused before any change" refuses_before_any_change "${releases[1]}"
+  check "Changing a Sentinel, the password or TLS is not treated as moving the locks" knows_what_is_no_move
+  check "Excessive memory and changes to immutable fields are rejected before anything is applied" refuses_before_any_change "${releases[1]}"
   check "Autoscaling keeps the number of servers, with client-side apply" keeps_replicas "${releases[0]}" false
   check "Autoscaling keeps the number of servers, with server-side apply" keeps_replicas "${releases[1]}" true
 }

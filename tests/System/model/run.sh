@@ -76,17 +76,17 @@ is_caught() {
   local found
   found=$(broken_property)
   if [ "$found" = "$expected" ]; then
-    pass "$rule breaks ($found), $(sed -nE 's/.*at depth ([0-9]+).*/in \1 steps/p' "$work/log" | head -n 1)"
+    pass "$rule violates property ($found), $(sed -nE 's/.*at depth ([0-9]+).*/in \1 steps/p' "$work/log" | head -n 1)"
   else
-    fail "$rule should break ($expected), and breaks (${found:-nothing})" "$work/log"
+    fail "$rule should violate property ($expected), but violates (${found:-none})" "$work/log"
   fi
 }
 
 model=handoff
 holds "one holder at a time, and nothing left behind" ""
-holds "the same with a TTL shorter than the claim" "-DTTL=1"
-holds "tokens rise, over a flush too" "-DTOKENS -DTTL=2"
-holds "who waits is served" "-DLIVENESS" liveness
+holds "the same with a TTL shorter than the handoff window" "-DTTL=1"
+holds "fencing tokens increase, even after a flush" "-DTOKENS -DTTL=2"
+holds "every waiter eventually acquires the lock" "-DLIVENESS" liveness
 
 is_caught NO_COMPARE_ON_RELEASE a ""
 is_caught RENEWAL_RECREATES d ""
@@ -100,7 +100,7 @@ is_caught PLAIN_COUNTER c "-DTOKENS -DTTL=2"
 is_caught NO_PROMOTION b "-DLIVENESS" liveness
 
 model=alerts
-holds "a quiet waiter never oversleeps, also beside older processes" ""
+holds "a quiet waiter never misses a wakeup, even with processes of earlier versions" ""
 
 is_caught NO_ALERT d ""
 is_caught TRUSTS_OLDER d ""
@@ -111,10 +111,10 @@ is_caught IGNORES_MARK d ""
 is_caught IGNORES_LEASE_END d ""
 
 model=quorum
-holds "a quorum has one holder at a time, and its tokens rise, over two restarts without data" "-DRESTARTS=2"
+holds "a quorum has one holder at a time, and its tokens increase across two restarts with data loss" "-DRESTARTS=2"
 holds "the same with three clients, and one restart" "-DCLIENTS=3"
 holds "the same with five servers, and one restart" "-DN=5 -DMOST=1"
-holds "its tokens rise when the clocks fail" "-DCLOCKS_FAIL -DRESTARTS=0"
+holds "quorum tokens increase when the clocks fail" "-DCLOCKS_FAIL -DRESTARTS=0"
 holds "nothing is left behind on five servers" "-DN=5 -DLEFTOVERS"
 
 is_caught WRITES_TO_FEWER b ""
@@ -131,7 +131,7 @@ is_caught STALE_ADMISSION b "-DRESTARTS=2"
 is_caught RELEASES_WHERE_GRANTED c "-DLEFTOVERS"
 
 model=deadlock
-holds "a deadlock has exactly one victim, and nothing else has one" ""
+holds "a deadlock has exactly one victim, and there is no victim without a deadlock" ""
 holds "the same with three flows" "-DN=3 -DWAITS=1"
 holds "the same if one flow runs the second release" "-DN=3 -DWAITS=1 -DMIXED"
 
@@ -144,7 +144,7 @@ is_caught RANK_CHANGES b ""
 is_caught IGNORES_OLD_RELEASE b ""
 
 model=answers
-holds "an idempotency key has one answer, and its holder can store it" ""
+holds "an idempotency key has one response, and its holder can store it" ""
 
 is_caught BEGINS_WHEN_REFUSED b ""
 is_caught TRUSTS_OLD_READ a ""

@@ -108,13 +108,13 @@ install_release() {
 
 prepare_cluster() {
   prepare "The image of the service is built" build_service
-  prepare "The namespace refuses a pod without restrictions" prepare_namespace
+  prepare "The namespace rejects an unrestricted pod" prepare_namespace
 }
 
 check_chart() {
   prepare "The chart installs, and passes its test" install_chart "$chart" today
-  check "A rollout of the service fails no request" survives strict kubectl rollout restart $servers
-  check "A deleted server fails no request" survives strict delete_server
+  check "No request fails during a rollout of the service" survives strict kubectl rollout restart $servers
+  check "No request fails when a service pod is deleted" survives strict delete_server
   check "The locks survive a deleted Redis" survives outage kubectl delete pod locks-redis-locking-redis-0
   prepare "The locks survive the switch to replication" survives outage upgrade_chart --set redis.replication.enabled=true,redis.replication.topologyKey=
   check "The locks survive a deleted primary" survives outage delete_primary

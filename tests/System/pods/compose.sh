@@ -47,9 +47,9 @@ both_servers_have_answered() {
 check_compose() {
   prepare "The compose file builds and starts" start_compose
   check "Duplicate registrations through nginx store one user" registers_once strict sleep 5
-  check "nginx has sent them to both servers" both_servers_have_answered
-  check "They store one user while a server is killed" registers_once outage interrupt kill api-1
-  check "They store one user while Redis restarts" registers_once outage interrupt restart redis
+  check "nginx sent requests to both servers" both_servers_have_answered
+  check "Duplicate registrations store one user while a server is killed" registers_once outage interrupt kill api-1
+  check "Duplicate registrations store one user while Redis restarts" registers_once outage interrupt restart redis
   check "The locks of the service survive its restart" in_network "locks.py http://locks:8080 outage" interrupt restart locks
   check "The locks of the service survive a restart of Redis" in_network "locks.py http://locks:8080 outage" interrupt restart redis
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What must happen before the node starts, because it has no network. The command sources this with its parts in "$@".
 
-if [ "$(id -u)" -ne 0 ] || [ ! -d /sys/fs/cgroup/memory ]; then stop "This needs either a Docker daemon for kind, or root and cgroup v1."; fi
+if [ "$(id -u)" -ne 0 ] || [ ! -d /sys/fs/cgroup/memory ]; then stop "The pods command requires either a Docker daemon for kind, or root and cgroup v1."; fi
 
 # restore PROJECT OPTION...
 restore() {
