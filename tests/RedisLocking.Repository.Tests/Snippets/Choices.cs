@@ -11,8 +11,8 @@ internal static class Choices
         services.Configure<LockingOptions>(locking =>
         {
             locking.DefaultPolicy = new LockPolicy { WhenLost = WhenLost.Abort };
-            locking.AddPolicy("in-turn", new LockPolicy { Wait = TimeSpan.FromSeconds(2), MaxHold = TimeSpan.FromMinutes(1) });
-            locking.AddPolicy("one-click", new LockPolicy { MinHold = TimeSpan.FromSeconds(1) });
+            locking.AddPolicy("in-turn", locking.DefaultPolicy with { Wait = TimeSpan.FromSeconds(2), MaxHold = TimeSpan.FromMinutes(1) });
+            locking.AddPolicy("one-click", locking.DefaultPolicy with { MinHold = TimeSpan.FromSeconds(1) });
         });
         #endregion
     }
