@@ -14,18 +14,28 @@ internal static class Optimistic
         await store.PutAsync("settings", read!.Value with { Limit = 5 }, read.Version, ct);   // Only if the version matches.
         await store.PutAsync("settings", new Settings(3), Expected.Absent, ct);   // Only if the key doesn't exist.
         await store.DeleteAsync("settings", read.Version, ct);
+        await store.ChangeAllAsync([EntryChange.Put("{cart}:new", 1, Expected.Absent), EntryChange.Delete("{cart}:old", Expected.Present)], ct);
         int visits = await store.GetValueAsync<int>("visits", ct);   // 0 if the key doesn't exist.
         #endregion
         return visits;
+    }
+
+    public static async Task<int> SumAsync(IVersionedStore store, CancellationToken ct)
+    {
+        #region optimistic-many
+        var balances = await store.RunAsync(async tx => await tx.GetManyAsync<int>(["{bank}:ann", "{bank}:bob"]), StmIsolation.Serializable, ct);
+        #endregion
+        return balances.Sum();
     }
 
     public static async Task DecideAsync(IVersionedStore store, CancellationToken ct)
     {
         #region optimistic-txn
         var left = Op.Get<int>("stock:7");
+        var redeem = Op.Txn([Compare.Exists("coupon:42")], then: [Op.Delete("coupon:42")], otherwise: [Op.Put("fee:42", 5)]);
         var result = await store.Txn()
             .If(Compare.Value("stock:7").Greater(0), Compare.Absent("sale:42"))
-            .Then(Op.Put("sale:42", "sold"))
+            .Then(Op.Put("sale:42", "sold"), redeem)
             .Else(left)
             .CommitAsync(ct);
         if (!result.Succeeded)
@@ -45,7 +55,8 @@ internal static class Optimistic
     {
         #region optimistic-list
         EntryPage<Order> page = await store.ListAsync<Order>(KeyRange.Prefix("order:"), limit: 50, cancellationToken: ct);
-        EntryPage<Order> next = await store.ListAsync<Order>(KeyRange.Prefix("order:"), after: page.Next, limit: 50, cancellationToken: ct);
+        if (page.Next is not null)   // Null on the last page.
+            page = await store.ListAsync<Order>(KeyRange.Prefix("order:"), after: page.Next, limit: 50, cancellationToken: ct);
         long lines = await store.CountAsync(KeyRange.Group("order:42"), ct);
         await foreach (Entry<Order> order in store.ListAllAsync<Order>(KeyRange.All, ct))
             Console.WriteLine(order.Key);
@@ -76,7 +87,8 @@ internal static class Optimistic
         #region optimistic-group
         var order = store.Group("order:42");
         var seen = await order.ReadAsync(["head", "line:1"], ct);
-        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), 3)], ct);   // Throws if any member has changed.
+        int quantity = seen.Member<int>("line:1")?.Value ?? 0;
+        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), quantity)], ct);   // Throws if any member has changed.
         #endregion
     }
 
@@ -89,16 +101,19 @@ internal static class Optimistic
         return paid.Succeeded;
     }
 
-    public static async Task<(bool Returned, ISequence Fast)> NumberAsync(IVersionedStore store, CancellationToken ct)
+    public static async Task<(long Number, bool Returned, ISequence Fast)> NumberAsync(IVersionedStore store, CancellationToken ct)
     {
         #region optimistic-sequence
         var invoices = store.Sequence("invoice");
+        long number = (await invoices.NextAsync(cancellationToken: ct)).First;
         SequenceRange numbers = await invoices.NextAsync(10, ct);   // Reserves ten numbers.
         bool returned = await invoices.TryReturnAsync(numbers, ct);   // Returns unused numbers.
+        await invoices.SetAsync(5000, ct);   // Sets the next number. Moving backward issues numbers again.
+        await invoices.AddAsync(100, ct);   // Skips 100 numbers.
         await store.Sequence("slot").SetRangeAsync(SequenceOptions.Range(1, 999, cycle: true), ct);
         var fast = invoices.InBlocksOf(1000);   // Reuse this object, which caches a block.
         #endregion
-        return (returned, fast);
+        return (number, returned, fast);
     }
 
     public static async Task<string> AddAsync(IVersionedStore store, Order order, CancellationToken ct)
