@@ -101,7 +101,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         return second.IsAboutToLock && (first.HoldsLock || isFirstYetToLock);
     }
 
-    // Determines whether the fence row can't reveal the missed commit. See the cases under warning 122 in docs/fencing/ef-core-details.md.
+    // Determines whether the fence row can't reveal the missed commit. See "Undetected commits" in docs/contributing/parts/fencing.md.
     private bool MayLeaveRowUnchanged(Race race)
     {
         var first = race.First;
