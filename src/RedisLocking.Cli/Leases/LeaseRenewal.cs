@@ -48,7 +48,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
                 if (result == RenewalResult.TimedOut)
                     continue; // The command must be stopped now, so the next iteration reports the loss.
                 if (result == RenewalResult.Lost)
-                    return new LeaseLoss("it was taken away, or its TTL has passed", times.Grace);
+                    return new LeaseLoss("it was force-released, or its TTL expired", times.Grace);
                 _ttlStart = sentAt;
                 nextRenewalAt = times.RenewAt;
             }

@@ -76,7 +76,7 @@ def test_a_forced_release_ends_the_work(hold: Hold, client: str, service: Servic
     service.force(name)
 
     assert holder.outcome() == Outcome.LOST
-    assert ("taken away" if client == "redislock" else "force-released") in holder.errors
+    assert "force-released" in holder.errors
 
 
 @pytest.mark.parametrize("faults", [[], [lose_request]], ids=["first release", "repeated release"])

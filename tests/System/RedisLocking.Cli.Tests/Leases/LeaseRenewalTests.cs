@@ -37,7 +37,7 @@ public sealed class LeaseRenewalTests
 
         await AdvanceAsync(10, () => lost.IsCompleted);
 
-        (await lost).ShouldBe(new LeaseLoss("it was taken away, or its TTL has passed", TimeSpan.FromSeconds(10)));
+        (await lost).ShouldBe(new LeaseLoss("it was force-released, or its TTL expired", TimeSpan.FromSeconds(10)));
     }
 
     [Fact]

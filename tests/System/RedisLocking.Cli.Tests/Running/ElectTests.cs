@@ -78,7 +78,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         leader.Signal(Redislock.SigInt);
         var result = await leader.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Interrupted);
-        result.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
+        result.Error.ShouldContain("the leadership of election 'lost' is lost: it was force-released, or its TTL expired. Stopping the command.");
         result.Error.ShouldContain(
             "the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
     }

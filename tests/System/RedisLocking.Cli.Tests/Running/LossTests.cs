@@ -113,7 +113,7 @@ public sealed class LossTests
 
         var result = await run.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Lost);
-        result.Error.ShouldContain("it was taken away, or its TTL has passed");
+        result.Error.ShouldContain("it was force-released, or its TTL expired");
     }
 
     [Fact]
