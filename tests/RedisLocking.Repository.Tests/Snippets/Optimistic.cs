@@ -132,7 +132,7 @@ internal static class Optimistic
     public static void Map(WebApplicationBuilder builder)
     {
         #region optimistic-http
-        builder.Services.AddVersionedStoreAnswers();
+        builder.Services.AddVersionedStoreExceptionHandler();
         var app = builder.Build();
         app.UseExceptionHandler();
         app.MapGet("/pages/{id}", async (string id, IVersionedStore store) => (await store.GetAsync<Page>(id)).ToHttpResult());
