@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers;
@@ -8,8 +9,9 @@ internal static class Rules
     /// <summary>The advice in the RL0006 message for an endpoint or an action.</summary>
     public const string DisableLockingAdvice = "use [DisableLocking] or DisableLocking() here";
 
-    // A test verifies that this URL matches ProjectAddress in Directory.Build.props.
-    private const string HelpUrl = "https://github.com/redislocking/redislocking/blob/main/docs/analyzers.md";
+    // The project file sets this URL only if the build is given the repository's address.
+    private static readonly string? HelpUrl =
+        typeof(Rules).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(metadata => metadata.Key == nameof(HelpUrl))?.Value;
 
     public static readonly DiagnosticDescriptor InvalidTemplate = Create(
         "RL0001",
@@ -108,5 +110,7 @@ internal static class Rules
 
     private static DiagnosticDescriptor Create(
         string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
-        new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{HelpUrl}#{id.ToLowerInvariant()}");
+        new(id, title, message, "RedisLocking", severity, isEnabled, description, GetHelpLink(id));
+
+    private static string? GetHelpLink(string id) => HelpUrl is null ? null : $"{HelpUrl}#{id.ToLowerInvariant()}";
 }

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Tests.Harness;
 using RedisLocking.TestSupport;
@@ -12,21 +11,21 @@ public sealed partial class DocumentedRulesTests
 {
     private static readonly string Page = RepositoryRoot.Read("docs/analyzers.md");
 
-    private static readonly string ProjectAddress = XDocument.Parse(RepositoryRoot.Read("Directory.Build.props")).Descendants("ProjectAddress").Single().Value;
-
     private static readonly IReadOnlyList<DiagnosticDescriptor> Rules = [.. AnalyzedCode.Rules.OrderBy(rule => rule.Id, StringComparer.Ordinal)];
 
     [Fact]
-    public void Every_rule_links_to_its_section_in_the_analyzer_docs()
+    public void Every_rule_has_a_section_in_the_analyzer_docs()
     {
         Sections().Keys.ShouldBe(Rules.Select(rule => rule.Id));
         foreach (var rule in Rules)
         {
-            rule.HelpLinkUri.ShouldBe($"{ProjectAddress}/blob/main/docs/analyzers.md#{rule.Id.ToLowerInvariant()}");
             Sections()[rule.Id].ShouldStartWith($"**{rule.Title.ToString(null)}");
             Sections()[rule.Id].ShouldContain($"#pragma warning disable {rule.Id}");
         }
     }
+
+    [Fact]
+    public void Rules_have_no_help_link_in_a_build_without_a_repository_address() => Rules.ShouldAllBe(rule => rule.HelpLinkUri.Length == 0);
 
     [Fact]
     public void Analyzer_docs_list_the_default_severity_of_every_rule() =>

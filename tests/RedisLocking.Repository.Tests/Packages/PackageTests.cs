@@ -8,8 +8,6 @@ namespace RedisLocking.Repository.Tests.Packages;
 [Tier.System]
 public sealed class PackageTests(PackedClone clone)
 {
-    private static readonly ProjectFile BuildProperties = ProjectFile.Read("Directory.Build.props");
-
     public static TheoryData<string> Packages => [.. PackedProjects.All.Select(project => project.Name)];
 
     public static TheoryData<string> Libraries => [.. PackedProjects.All.Where(project => !project.IsTool).Select(project => project.Name)];
@@ -40,8 +38,8 @@ public sealed class PackageTests(PackedClone clone)
         nuspec.GetValue("readme").ShouldBe("README.md");
         nuspec.GetValue("icon").ShouldBe("icon.png");
         nuspec.GetValue("tags").ShouldNotBeNullOrEmpty();
-        nuspec.GetValue("projectUrl").ShouldBe(BuildProperties.GetProperty("ProjectAddress"));
-        nuspec.RepositoryAddress.ShouldBe(BuildProperties.GetProperty("ProjectAddress"));
+        nuspec.GetValue("projectUrl").ShouldBeNull();
+        nuspec.RepositoryAddress.ShouldBeNull();
     }
 
     [Theory]

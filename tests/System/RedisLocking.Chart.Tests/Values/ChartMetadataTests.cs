@@ -6,17 +6,13 @@ namespace RedisLocking.Chart.Tests.Values;
 public sealed class ChartMetadataTests
 {
     [Fact]
-    public void Chart_has_the_same_project_address_and_authors_as_the_NuGet_packages()
+    public void Chart_has_the_same_authors_as_the_NuGet_packages()
     {
         var properties = XDocument.Load(Path.Combine(RepositoryFolder.Root, "Directory.Build.props"));
-        var address = properties.Descendants("ProjectAddress").Single().Value;
 
         var chart = ValuesFile.Read(File.ReadAllText(RepositoryFolder.InChart("Chart.yaml")));
 
-        chart.Text("home").ShouldBe(address);
-        chart["sources"].Items().ShouldHaveSingleItem().ToString().ShouldBe(address);
         var maintainer = chart["maintainers"].Items().ShouldHaveSingleItem();
         maintainer.Text("name").ShouldBe(properties.Descendants("Authors").Single().Value);
-        maintainer.Text("url").ShouldBe(address);
     }
 }
