@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using RedisLocking.Repository.Tests.Docs;
@@ -15,11 +16,10 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     private static readonly string Testing = RepositoryFiles.Read("docs/testing.md").ReplaceLineEndings("\n");
 
     [Fact]
-    public async Task Documented_tests_pass_without_Redis_in_a_solution_with_source_mapping()
+    public async Task Documented_tests_pass_without_Redis_in_a_solution()
     {
-        var solution = clone.CreateApplicationFolder("FinishedShop");
-        await clone.AddSourceAsync(solution);
-        await MapSourcesAsync(Path.Combine(solution, "nuget.config"));
+        var solution = clone.CreateEmptyFolder("FinishedShop");
+        await clone.AddFeedAsync(solution);
         await CreateShopAsync(Directory.CreateDirectory(Path.Combine(solution, "Shop")).FullName);
         var tests = Directory.CreateDirectory(Path.Combine(solution, "Shop.Tests")).FullName;
         await CreateTestsAsync(tests);
@@ -36,9 +36,9 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     {
         var markdown = RepositoryFiles.Read(page);
         var folder = clone.CreateEmptyFolder($"Committed-{Path.GetFileNameWithoutExtension(page)}");
-        var commands = QuickStart.GetInstallCommands(markdown);
-        commands.ShouldContain(QuickStart.PackCommand);
-        await clone.RunAsync(folder, string.Join(" && ", commands.Select(AdaptInstallCommand)));
+        var workingFolder = Directory.CreateDirectory(Path.Combine(folder, "RedisLocking"));
+        await clone.RunAsync(workingFolder.FullName, string.Join(" && ", QuickStart.GetInstallCommands(markdown).Select(AdaptInstallCommand)));
+        workingFolder.Delete();
         var project = Directory.GetDirectories(folder).ShouldHaveSingleItem();
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), Walkthrough.Parse(markdown).Programs[^1]);
 
@@ -54,33 +54,35 @@ public sealed partial class FinishedShopTests(PackedClone clone)
         Directory.Exists(Path.Combine(cache, "redislocking", PackedClone.Version)).ShouldBeTrue();
     }
 
-    // Reuses the packages that the fixture has built, and avoids the public feed.
-    private string AdaptInstallCommand(string command) => command switch
+    [Fact]
+    public async Task Restore_ignores_a_newer_package_of_the_same_name_in_another_feed()
     {
-        _ when command == QuickStart.PackCommand => $"cp -R '{clone.Packages.FullName}' {QuickStart.FeedFolder}",
-        "dotnet new web" => $"{command} --no-restore",
-        "dotnet new nugetconfig" => $"{command} && {PackedClone.ReplacePublicFeed}",
-        _ => LimitFloatingVersion(command),
-    };
+        const string id = "RedisLocking.Abstractions";
+        var project = clone.CreateEmptyFolder("WithOtherFeed");
+        var otherFeed = clone.CreateEmptyFolder("OtherFeed");
+        var contents = clone.CreateEmptyFolder("OtherPackage");
+        await File.WriteAllTextAsync(Path.Combine(contents, $"{id}.nuspec"), $"<package><metadata><id>{id}</id><version>99.0.0</version></metadata></package>");
+        await ZipFile.CreateFromDirectoryAsync(contents, Path.Combine(otherFeed, $"{id}.99.0.0.nupkg"));
+        await File.WriteAllTextAsync(Path.Combine(project, "nuget.config"),
+            $"""<configuration><packageSources><add key="other" value="{otherFeed}" /></packageSources></configuration>""");
+
+        await clone.AddFeedAsync(project);
+        await clone.RunAsync(project, $"dotnet new classlib --no-restore && dotnet add package {id} --version '*'");
+
+        (await File.ReadAllTextAsync(Path.Combine(project, "obj", "project.assets.json"))).ShouldContain($"{id}/{PackedClone.Version}");
+    }
+
+    // Reuses the packages that the fixture has built.
+    private string AdaptInstallCommand(string command) =>
+        LimitFloatingVersion(command).Replace(QuickStart.FeedCommand, clone.FeedCommand, StringComparison.Ordinal);
 
     // The version still floats, but only up to the version whose dependencies are in the local cache.
     private static string LimitFloatingVersion(string command) =>
         command.Replace("'10.*'", $"'{GetVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal);
 
-    private static async Task MapSourcesAsync(string path)
-    {
-        // The page's first XML block maps the RedisLocking packages to their source.
-        var documented = GettingStarted.Split("```xml\n")[1].Split("```")[0];
-        var mapping = $"""<packageSourceMapping><packageSource key="nuget"><package pattern="*" /></packageSource>{documented}</packageSourceMapping>""";
-        var config = await File.ReadAllTextAsync(path);
-        await File.WriteAllTextAsync(path, config.Replace("</configuration>", $"{mapping}</configuration>", StringComparison.Ordinal));
-    }
-
     private async Task CreateShopAsync(string folder)
     {
-        var addCommands = QuickStart.GetInstallCommands(GettingStarted)
-            .Where(command => command.StartsWith("dotnet add package ", StringComparison.Ordinal))
-            .Select(LimitFloatingVersion);
+        var addCommands = QuickStart.GetAddPackageCommands(GettingStarted).Select(LimitFloatingVersion);
         await clone.RunAsync(folder, string.Join(" && ", addCommands.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
     }
@@ -109,7 +111,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
               </ItemGroup>
             </Project>
             """);
-        await clone.RunAsync(folder, "dotnet add package RedisLocking.Testing");
+        await clone.RunAsync(folder, $"dotnet add package RedisLocking.Testing --version {PackedClone.Version}");
     }
 
     private static string GetVersion(string package)

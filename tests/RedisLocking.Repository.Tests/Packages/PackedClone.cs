@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Reflection;
+using RedisLocking.LocalFeed;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
@@ -18,9 +19,6 @@ public sealed class PackedClone : IAsyncLifetime
     /// not be lower than the version of the API baselines.
     /// </summary>
     public const string Version = "0.99.65534";
-
-    /// <summary>The command that replaces the public feed in a new <c>nuget.config</c> with the local package cache.</summary>
-    public const string ReplacePublicFeed = "dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config";
 
     private static readonly string MachinePackageCache =
         typeof(PackedClone).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "NuGetPackageRoot").Value!;
@@ -48,15 +46,23 @@ public sealed class PackedClone : IAsyncLifetime
     public string PackOutput { get; private set; } = "";
 
     /// <summary>Gets the folder that contains the packages.</summary>
-    public DirectoryInfo Packages => new(Path.Combine(_folder.FullName, "First", QuickStart.FeedFolder));
+    public DirectoryInfo Packages => new(Path.Combine(CloneFolder, "artifacts", "packages"));
+
+    /// <summary>Gets a replacement for <see cref="QuickStart.FeedCommand"/> that reuses <see cref="Packages"/>.</summary>
+    public string FeedCommand => $"dotnet '{typeof(Feed).Assembly.Location}' --from '{Packages.FullName}'";
+
+    private string CloneFolder => Path.Combine(_folder.FullName, "RedisLocking");
 
     public async ValueTask InitializeAsync()
     {
-        var application = _folder.CreateSubdirectory("First").FullName;
+        // Every application inherits this file, which replaces the public feed with the local package cache.
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "nuget.config"),
+            $"""<configuration><packageSources><clear /><add key="public" value="{MachinePackageCache}" /></packageSources></configuration>""");
+
         if (Environment.GetEnvironmentVariable("PACK_FRESH_CLONE") == "1")
-            PackOutput = await PackFreshCloneAsync(application);
+            PackOutput = await PackFreshCloneAsync();
         else
-            PackOutput = await PackBuildAsync(application);
+            PackOutput = await PackBuildAsync();
     }
 
     /// <summary>Opens a package for reading.</summary>
@@ -65,25 +71,17 @@ public sealed class PackedClone : IAsyncLifetime
     /// <summary>Creates a folder that is deleted together with the packages.</summary>
     public string CreateEmptyFolder(string name) => _folder.CreateSubdirectory(name).FullName;
 
-    /// <summary>Creates an application folder that has the packages in the location that the README specifies.</summary>
-    public string CreateApplicationFolder(string name)
-    {
-        var folder = CreateEmptyFolder(name);
-        Directory.CreateSymbolicLink(Path.Combine(folder, QuickStart.FeedFolder), Packages.FullName);
-        return folder;
-    }
-
-    /// <summary>Writes <c>nuget.config</c> by using the README's commands. The local package cache replaces the public feed.</summary>
-    public Task AddSourceAsync(string folder) => RunAsync(folder, $"{QuickStart.AddSourceCommand} && {ReplacePublicFeed}");
+    /// <summary>Adds a local feed with the packages to a project or solution.</summary>
+    public Task AddFeedAsync(string folder) => RunAsync(folder, $"{FeedCommand} .");
 
     /// <inheritdoc cref="CommandLine.RunAsync"/>
-    public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
+    public Task<string> RunAsync(string folder, string command) => CommandLine.RunAsync(folder, command, _environment);
 
     /// <summary>Builds a project outside the repository that installs one package.</summary>
     /// <returns>The build output, even if the build fails.</returns>
     internal async Task<string> BuildAsync(string package, string sdk, string source)
     {
-        var folder = CreateApplicationFolder($"With.{package}");
+        var folder = CreateEmptyFolder($"With.{package}");
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), source);
         await File.WriteAllTextAsync(Path.Combine(folder, "Outside.csproj"),
             $"""
@@ -93,7 +91,7 @@ public sealed class PackedClone : IAsyncLifetime
                 <OutputType>Library</OutputType>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
-                <RestoreSources>$(MSBuildProjectDirectory)/{QuickStart.FeedFolder}</RestoreSources>
+                <RestoreSources>{Packages.FullName}</RestoreSources>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{package}" Version="{Version}" />
@@ -110,18 +108,16 @@ public sealed class PackedClone : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    private Task<string> PackBuildAsync(string application)
+    private Task<string> PackBuildAsync()
     {
         var configuration = typeof(PackedClone).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-        var pack = QuickStart.PackCommand.Replace("../RedisLocking", "\"$REPOSITORY\"", StringComparison.Ordinal);
         return RunAsync(
-            application,
-            $"{pack} --no-build --configuration {configuration}",
-            new() { ["Version"] = Version, ["REPOSITORY"] = RepositoryFiles.Root });
+            RepositoryFiles.Root,
+            $"dotnet pack eng/Packages.slnf --no-build --configuration {configuration} --output '{Packages.FullName}' -p:Version={Version}");
     }
 
     // The clone includes uncommitted changes, so a change can be tested before it's committed.
-    private async Task<string> PackFreshCloneAsync(string application)
+    private async Task<string> PackFreshCloneAsync()
     {
         var origin = Path.Combine(_folder.FullName, "origin.git");
         var git = $"git --git-dir={origin} --work-tree=.";
@@ -130,10 +126,6 @@ public sealed class PackedClone : IAsyncLifetime
             $"git init --quiet --bare {origin} && {git} add --all && {git} -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Snapshot");
         await RunAsync(_folder.FullName, $"git clone --quiet file://{origin} RedisLocking");
 
-        // Skip the analyzers. They already ran when the tests were built, and they take half of the build time.
-        return await RunAsync(application, QuickStart.PackCommand, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
+        return await RunAsync(CloneFolder, $"{QuickStart.FeedCommand} '{CreateEmptyFolder("First")}' --package-version {Version}");
     }
-
-    private Task<string> RunAsync(string folder, string command, Dictionary<string, string> additionalVariables) =>
-        CommandLine.RunAsync(folder, command, _environment.Concat(additionalVariables).ToDictionary());
 }

@@ -1,37 +1,32 @@
 using RedisLocking.Repository.Tests.Docs;
+using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>Extracts the opening program and the installation commands from the README.</summary>
+/// <summary>Extracts the opening program and the installation commands from the README or the tutorial.</summary>
 internal static class QuickStart
 {
-    private const string PackPrefix = "dotnet pack ";
+    /// <summary>The command that builds the packages into the feed of the folder that follows it.</summary>
+    public const string FeedCommand = "dotnet run --project eng/LocalFeed";
 
-    private static readonly string Readme = RepositoryFiles.Read("README.md");
-    private static readonly IReadOnlyList<string> Commands = GetInstallCommands(Readme);
+    public static string Readme { get; } = RepositoryFiles.Read("README.md");
 
-    /// <summary>Gets the complete <c>Program.cs</c>.</summary>
+    public static string CurrentVersion { get; } = ProjectFile.Read("Directory.Build.props").GetProperty("VersionPrefix")!;
+
+    /// <summary>Gets the README's complete <c>Program.cs</c>.</summary>
     public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
-    /// <summary>Gets the command that creates the packages.</summary>
-    public static string PackCommand => Commands.Single(command => command.StartsWith(PackPrefix, StringComparison.Ordinal));
-
-    /// <summary>Gets the name of the folder to which <see cref="PackCommand"/> writes the packages.</summary>
-    public static string FeedFolder => PackCommand.Split(" --output ")[1];
-
-    /// <summary>Gets the commands that add the package source to a new <c>nuget.config</c>.</summary>
-    public static string AddSourceCommand => JoinCommands("dotnet new nugetconfig", "dotnet nuget add source ");
-
-    /// <summary>Gets the commands that add the packages to an application.</summary>
-    public static string AddPackagesCommand => JoinCommands("dotnet add package ");
-
-    /// <summary>Returns the lines of the page's <c>bash</c> block that builds and installs the packages.</summary>
+    /// <summary>Returns the lines of the page's first <c>bash</c> block that installs the packages, with the version that the tests build.</summary>
     public static IReadOnlyList<string> GetInstallCommands(string markdown) =>
         markdown.ReplaceLineEndings("\n").Split("```bash\n").Skip(1)
             .Select(text => text.Split("\n```")[0])
-            .Single(block => block.Contains(PackPrefix, StringComparison.Ordinal))
-            .Split('\n');
+            .First(block => block.Contains(FeedCommand, StringComparison.Ordinal))
+            .Replace($"--version {CurrentVersion}", $"--version {PackedClone.Version}", StringComparison.Ordinal)
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    private static string JoinCommands(params string[] prefixes) =>
-        string.Join(" && ", Commands.Where(command => prefixes.Any(prefix => command.StartsWith(prefix, StringComparison.Ordinal))));
+    /// <summary>Returns the page's commands that add packages, for the project in the current folder.</summary>
+    public static IEnumerable<string> GetAddPackageCommands(string markdown) =>
+        GetInstallCommands(markdown)
+            .Where(command => command.StartsWith("dotnet add ", StringComparison.Ordinal))
+            .Select(command => $"dotnet add package {command.Split(" package ")[1]}");
 }

@@ -51,7 +51,7 @@ public sealed class QuickStartTests(PackedClone clone)
     /// <returns>The path of the application's assembly.</returns>
     private async Task<string> InstallAsync(string name, string? pinnedClientVersion)
     {
-        var folder = clone.CreateApplicationFolder(name);
+        var folder = clone.CreateEmptyFolder(name);
         await clone.RunAsync(folder, "dotnet new web --no-restore");
         if (pinnedClientVersion is not null)
         {
@@ -61,8 +61,8 @@ public sealed class QuickStartTests(PackedClone clone)
             await File.WriteAllTextAsync(project, projectXml.Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
         }
 
-        await clone.AddSourceAsync(folder);
-        await clone.RunAsync(folder, QuickStart.AddPackagesCommand);
+        await clone.AddFeedAsync(folder);
+        await clone.RunAsync(folder, string.Join(" && ", QuickStart.GetAddPackageCommands(QuickStart.Readme)));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), QuickStart.Program);
         (await clone.RunAsync(folder, "dotnet build --output built")).ShouldContain("0 Warning(s)");
         return Path.Combine(folder, "built", $"{name}.dll");

@@ -1,0 +1,61 @@
+namespace RedisLocking.LocalFeed;
+
+/// <summary>Fills an application's feed folder. Every check runs before the first write.</summary>
+internal static class Feed
+{
+    // The standard .gitignore for .NET excludes all package files.
+    private const string IncludePackagesRule = "!*.nupkg";
+
+    public static void Install(FeedConfiguration configuration, IReadOnlyList<Package> packages, TextWriter output)
+    {
+        var folder = configuration.FeedFolder;
+        ThrowIfVersionIsInUse(folder, packages);
+        WarnAboutCachedPackages(configuration.CacheFolder, packages, output);
+        configuration.AddFeed([.. packages.Select(package => package.Id).Distinct()]);
+
+        Directory.CreateDirectory(folder);
+        foreach (var package in packages)
+        {
+            // An existing file is kept, because a lock file might contain its hash.
+            var target = Path.Combine(folder, package.FileName);
+            if (!File.Exists(target))
+                File.Copy(package.FullPath, target);
+        }
+
+        IncludePackagesInGit(folder);
+        configuration.Save();
+
+        var versions = string.Join(", ", packages.Select(package => package.Version).Distinct());
+        output.WriteLine($"RedisLocking {versions} is in '{folder}'. Commit that folder and {configuration.FileName} with your code.");
+    }
+
+    private static void ThrowIfVersionIsInUse(string folder, IReadOnlyList<Package> packages)
+    {
+        var conflict = packages.FirstOrDefault(package => package.ConflictsWith(Path.Combine(folder, package.FileName)));
+        if (conflict is not null)
+        {
+            throw new InstallException(
+                $"'{folder}' contains a different build of {conflict.Id} {conflict.Version}. NuGet caches each version, so it would ignore a replacement. " +
+                $"Build the packages with an unused version, as in --package-version {conflict.Version}.1.");
+        }
+    }
+
+    // NuGet uses a cached package without checking which source it came from.
+    private static void WarnAboutCachedPackages(string cacheFolder, IReadOnlyList<Package> packages, TextWriter output)
+    {
+        foreach (var package in packages)
+        {
+            var folder = Path.Combine(cacheFolder, package.Id.ToLowerInvariant(), package.Version.ToLowerInvariant());
+            if (package.ConflictsWith(Path.Combine(folder, package.FileName.ToLowerInvariant())))
+                output.WriteLine($"Warning: NuGet has cached a different build of {package.Id}, which it uses until you delete '{folder}'.");
+        }
+    }
+
+    private static void IncludePackagesInGit(string folder)
+    {
+        var path = Path.Combine(folder, ".gitignore");
+        var rules = File.Exists(path) ? File.ReadAllLines(path) : [];
+        if (!rules.Contains(IncludePackagesRule))
+            File.WriteAllLines(path, [.. rules, IncludePackagesRule]);
+    }
+}

@@ -1,0 +1,161 @@
+using System.IO.Compression;
+using System.Text;
+using NuGet.Configuration;
+using RedisLocking.LocalFeed;
+
+namespace RedisLocking.Repository.Tests.Packages;
+
+/// <summary>Tests how <c>eng/LocalFeed</c> changes an application's folder. NuGet's own reader determines what the configuration means.</summary>
+[Tier.Unit]
+public sealed class LocalFeedTests : IDisposable
+{
+    private const string Id = "RedisLocking.Core";
+
+    private static readonly string[] OtherIds = ["MediatR", "Company.Billing", "RedisLocking.Community"];
+
+    private static readonly string[] SourceSections =
+    [
+        "",
+        "<packageSources/>",
+        "<packageSources>\n\t<clear/>\n\t<add\n\t\tkey='public' value='mirror'/>\n\t<!-- </packageSources> -->\n</packageSources >",
+        "<packageSources><add key='R&amp;D für alle' value='company' /></packageSources>",
+        "<packageSources><add key='local' value='./local-feed/' /></packageSources>",
+        "<packageSources><add key='Local-Feed' value='company' /></packageSources>",
+        "<packageSources><add key='off' value='local-feed' /></packageSources><disabledPackageSources><add key='off' value='true' /></disabledPackageSources>",
+    ];
+
+    private static readonly string[] MappingSections =
+    [
+        "",
+        "<packageSourceMapping/>",
+        "<packageSourceMapping><clear /></packageSourceMapping>",
+        Map(("public", "*")),
+        Map(("public", "Company.*"), ("local", "RedisLocking*")),
+        Map(("public", "RedisLocking.*")),
+    ];
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-feed-");
+    private readonly string _application;
+
+    public LocalFeedTests()
+    {
+        _application = _folder.CreateSubdirectory("My App").FullName;
+        WriteInheritedConfig(mapping: "");
+    }
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 100)];
+
+    private string FeedFolder => Path.Combine(_application, "local-feed");
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Adding_the_feed_keeps_the_existing_text_and_the_sources_of_other_packages(int seed)
+    {
+        var path = WriteRandomConfig(new Random(seed));
+        var original = File.ReadAllBytes(path);
+        var originalSources = OtherIds.ToDictionary(id => id, GetSources);
+
+        Install();
+
+        GetSources(Id).ShouldBe([FeedFolder]);
+        OtherIds.ShouldAllBe(id => GetSources(id).SequenceEqual(originalSources[id]));
+        Directory.GetFiles(_application).ShouldHaveSingleItem();
+        var changed = File.ReadAllBytes(path);
+        IsSubsequence(original, changed).ShouldBeTrue(File.ReadAllText(path));
+
+        Install();
+
+        File.ReadAllBytes(path).ShouldBe(changed);
+    }
+
+    [Fact]
+    public void New_configuration_still_maps_other_packages_on_a_machine_without_the_inherited_mapping()
+    {
+        WriteInheritedConfig(Map(("public", "*")));
+        Install();
+
+        WriteInheritedConfig(mapping: "");
+
+        GetSources("MediatR").ShouldBe([Path.Combine(_folder.FullName, "public")]);
+    }
+
+    [Fact]
+    public void Feed_is_not_added_if_another_source_is_mapped_to_the_same_package()
+    {
+        WriteInheritedConfig(Map(("public", Id)));
+
+        Should.Throw<InstallException>(() => Install()).Message.ShouldContain($"already maps {Id} to the source 'public'");
+
+        Directory.GetFileSystemEntries(_application).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Different_build_is_added_to_the_feed_only_under_an_unused_version()
+    {
+        Install();
+
+        Should.Throw<InstallException>(() => Install(code: "changed")).Message.ShouldContain("--package-version 1.0.0.1");
+        Install("1.0.0.1", code: "changed");
+
+        Package.ReadAll(FeedFolder).Select(package => package.Version).ShouldBe(["1.0.0", "1.0.0.1"], ignoreOrder: true);
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private static string Map(params (string Key, string Pattern)[] entries)
+    {
+        var sources = entries.Select(entry => $"<packageSource key='{entry.Key}'><package pattern='{entry.Pattern}'/></packageSource>\n");
+        return $"<packageSourceMapping>\n{string.Concat(sources)}</packageSourceMapping>";
+    }
+
+    private static bool IsSubsequence(byte[] original, byte[] changed)
+    {
+        var matched = 0;
+        foreach (var value in changed)
+        {
+            if (matched < original.Length && original[matched] == value)
+                matched++;
+        }
+
+        return matched == original.Length;
+    }
+
+    private string WriteRandomConfig(Random random)
+    {
+        WriteInheritedConfig(Pick(MappingSections));
+        var encoding = Pick(new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), Encoding.UTF8, Encoding.Unicode, Encoding.Latin1);
+        var text = $"<?xml version='1.0' encoding='{encoding.WebName}'?>\n<configuration>\n{Pick(SourceSections)}\n{Pick(MappingSections)}\n</configuration>";
+        var path = Path.Combine(_application, Pick("nuget.config", "NuGet.config", "NuGet.Config"));
+        File.WriteAllText(path, text.ReplaceLineEndings(Pick("\n", "\r\n", "\r", " ")), encoding);
+        return path;
+
+        T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    private void WriteInheritedConfig(string mapping) =>
+        File.WriteAllText(Path.Combine(_folder.FullName, "nuget.config"),
+            $"<configuration><packageSources><clear /><add key='public' value='public' /></packageSources>{mapping}</configuration>");
+
+    private void Install(string version = "1.0.0", string code = "original")
+    {
+        var contents = _folder.CreateSubdirectory("contents").FullName;
+        var built = _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
+        File.WriteAllText(Path.Combine(contents, $"{Id}.dll"), code);
+        ZipFile.CreateFromDirectory(contents, Path.Combine(built, $"{Id}.{version}.nupkg"));
+
+        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(built), TextWriter.Null);
+    }
+
+    // Returns the folders that a restore would search for the package.
+    private List<string> GetSources(string packageId)
+    {
+        var settings = Settings.LoadDefaultSettings(_application);
+        var mapping = PackageSourceMapping.GetPackageSourceMapping(settings);
+        return
+        [
+            .. SettingsUtility.GetEnabledSources(settings)
+                .Where(source => !mapping.IsEnabled || mapping.GetConfiguredPackageSources(packageId).Contains(source.Name))
+                .Select(source => Path.TrimEndingDirectorySeparator(Path.GetFullPath(source.Source))),
+        ];
+    }
+}
