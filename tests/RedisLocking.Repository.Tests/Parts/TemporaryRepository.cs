@@ -2,7 +2,7 @@ using RedisLocking.Repository.Tests.Packages;
 
 namespace RedisLocking.Repository.Tests.Parts;
 
-/// <summary>A Git repository with copies of the test runner, the table of parts and the test project files.</summary>
+/// <summary>A Git repository with copies of some of this repository's files.</summary>
 internal sealed class TemporaryRepository : IDisposable
 {
     private static readonly Dictionary<string, string> GitEnvironment = new()
@@ -16,15 +16,17 @@ internal sealed class TemporaryRepository : IDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-changed-");
 
+    /// <summary>Creates the repository with the test runner, the table of parts and the test project files.</summary>
+    public Task InitializeAsync() => InitializeAsync(
+    [
+        ".gitignore", "tests/run.sh", PartTable.Path,
+        .. RepositoryFiles.Find("tests/Support/parts", "*.sh"),
+        .. RepositoryFiles.Find("tests", "*.csproj"),
+    ]);
+
     /// <summary>Creates the repository with one commit on the branch <c>main</c>.</summary>
-    public async Task InitializeAsync()
+    public async Task InitializeAsync(IEnumerable<string> files)
     {
-        string[] files =
-        [
-            ".gitignore", "tests/run.sh", PartTable.Path,
-            .. RepositoryFiles.Find("tests/Support/parts", "*.sh"),
-            .. RepositoryFiles.Find("tests", "*.csproj"),
-        ];
         foreach (var file in files)
             File.Copy(RepositoryFiles.FullPath(file), PreparePath(file));
 
@@ -34,6 +36,8 @@ internal sealed class TemporaryRepository : IDisposable
 
     /// <summary>Creates a file, or appends a line to it.</summary>
     public void Change(string file) => File.AppendAllText(PreparePath(file), "# Changed.\n");
+
+    public string Read(string file) => File.ReadAllText(Path.Combine(_folder.FullName, file));
 
     public Task CommitAsync() => RunAsync("git add --all && git commit --quiet --message Change");
 
