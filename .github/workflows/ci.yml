@@ -7,6 +7,8 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+  # release.yml calls this workflow for a tag. The event is then a push, so the jobs also check the type of the ref.
+  workflow_call:
 
 permissions:
   contents: read
@@ -14,7 +16,7 @@ permissions:
 jobs:
   # Each job runs the targets of one part that the change can affect, and skips its setup if there are none.
   part:
-    if: github.event_name == 'push' || github.event_name == 'pull_request'
+    if: (github.event_name == 'push' && github.ref_type == 'branch') || github.event_name == 'pull_request'
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -75,7 +77,7 @@ jobs:
 
   # The full run detects failures that the selection misses. It uses no cache, so it also verifies a clean restore.
   full:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -119,7 +121,8 @@ jobs:
           dotnet-version: 10.0.x
       - run: dotnet run --project samples/DuplicateRegistrations
       - run: dotnet test
-      - run: dotnet pack --output packages
+      - run: dotnet new web --output ../Payments
+      - run: dotnet run --project eng/LocalFeed ../Payments
 
   # A user's build on a machine that has only the .NET 11 SDK. The separate folder hides the SDKs of the runner.
   net11-sdk:
@@ -136,13 +139,14 @@ jobs:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet --version | grep '^11\.'
       - run: dotnet run --project samples/DuplicateRegistrations
-      - run: dotnet pack --output packages
-      - run: dotnet tool install RedisLocking.Cli --source ./packages --tool-path tools
+      - run: dotnet new web --output ../Payments
+      - run: dotnet run --project eng/LocalFeed ../Payments
+      - run: dotnet tool install RedisLocking.Cli --source ../Payments/local-feed --tool-path tools
       - run: tools/redislock --version
 
   # The full run has only the first stage of this command.
   pods:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     env:
@@ -161,7 +165,7 @@ jobs:
 
   # The full run starts no SQL Server, so these tests have a job of their own.
   sqlserver:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     strategy:
