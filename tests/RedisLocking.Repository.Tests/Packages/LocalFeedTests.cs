@@ -149,7 +149,7 @@ public sealed class LocalFeedTests : IDisposable
     // Returns the folders that a restore would search for the package.
     private List<string> GetSources(string packageId)
     {
-        var settings = Settings.LoadDefaultSettings(_application);
+        var settings = NuGet.Configuration.Settings.LoadDefaultSettings(_application);
         var mapping = PackageSourceMapping.GetPackageSourceMapping(settings);
         return
         [
