@@ -124,8 +124,14 @@ build_clients() {
 
   echo "== TypeScript client"
   cp LICENSE src/typescript
-  # The prepare script compiles the client, so it must run even if the user's configuration disables scripts.
-  (cd src/typescript && npm pack --ignore-scripts=false --no-audit --no-fund --loglevel error --pack-destination "$files" >/dev/null)
+  (
+    cd src/typescript
+    export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error
+    npm run prepare
+    # The archive contains only the compiled client, and npm warns users about a package that has a prepare script.
+    npm pkg delete scripts devDependencies
+    npm pack --pack-destination "$files"
+  ) >/dev/null
 }
 
 # The tests of a release run the analyzers, which don't affect the output.
@@ -140,7 +146,7 @@ build_native_tool() {
   echo "== Native tool"
   version=$(dotnet msbuild src/RedisLocking.Cli -getProperty:Version)
   runtime=$(dotnet msbuild src/RedisLocking.Cli -getProperty:NETCoreSdkPortableRuntimeIdentifier)
-  eng/build-redislock.sh .
+  eng/build-redislock.sh . >"$work/native.log" || fail "$(cat "$work/native.log")"
   tar --create --gzip --owner 0 --group 0 --file "$files/redislock-$version-$runtime.tar.gz" redislock LICENSE
 }
 
