@@ -31,6 +31,9 @@ internal static class FeedCommand
             From,
             PackageVersion,
         };
+
+        // The built-in --version option is easily mistaken for --package-version, and would succeed without installing anything.
+        command.Options.Remove(command.Options.OfType<VersionOption>().Single());
         command.SetAction(Run);
         return command.Parse(args).Invoke();
     }
@@ -45,6 +48,8 @@ internal static class FeedCommand
         catch (Exception error) when (error is InstallException or NuGetConfigurationException or IOException or UnauthorizedAccessException)
         {
             Console.Error.WriteLine(error.Message);
+            if (error.InnerException is { } cause)
+                Console.Error.WriteLine(cause.Message);
             return 1;
         }
     }
@@ -56,7 +61,9 @@ internal static class FeedCommand
 
         // The configuration is read first, so that an error in it is reported before the slow build.
         var configuration = new FeedConfiguration(folder.FullName);
-        var packages = Package.ReadAll(prebuilt?.FullName ?? PackageBuilder.Build(version));
+        using var outputLock = prebuilt is null ? PackageBuilder.LockOutput() : null;
+        var packageFolder = prebuilt?.FullName ?? PackageBuilder.Build(version);
+        var packages = Package.ReadAll(packageFolder, PackageBuilder.GetPackageIds());
         Feed.Install(configuration, packages, Console.Out);
     }
 }

@@ -7,6 +7,7 @@ namespace RedisLocking.LocalFeed;
 internal sealed class FeedConfiguration
 {
     private const string FeedName = "local-feed";
+    private const string DefaultFileName = "nuget.config";
     private const string SourcesSection = "packageSources";
     private const string MappingSection = "packageSourceMapping";
 
@@ -23,8 +24,7 @@ internal sealed class FeedConfiguration
         _sources = [.. new PackageSourceProvider(settings).LoadPackageSources()];
         _mappings = new PackageSourceMappingProvider(settings).GetPackageSourceMappingItems();
 
-        var existingPath = Settings.OrderedSettingsFileNames.Select(name => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
-        _file = new ConfigFile(existingPath ?? Path.Combine(folder, "nuget.config"));
+        _file = new ConfigFile(GetConfigPath(folder));
         FeedFolder = Path.Combine(folder, FeedName);
         CacheFolder = SettingsUtility.GetGlobalPackagesFolder(settings);
     }
@@ -50,6 +50,20 @@ internal sealed class FeedConfiguration
     }
 
     public void Save() => _file.Save();
+
+    private static string GetConfigPath(string folder)
+    {
+        var existing = Settings.OrderedSettingsFileNames.Select(name => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+        if (existing is not null)
+            return existing;
+
+        // On Linux, NuGet reads only three spellings of the name. A second file would collide with another spelling in a checkout on Windows.
+        var ignored = Directory.EnumerateFiles(folder).FirstOrDefault(path => IgnoreCase.Equals(Path.GetFileName(path), DefaultFileName));
+        if (ignored is not null)
+            throw new InstallException($"NuGet ignores '{ignored}' on this system. Rename it to {DefaultFileName}, and run the command again.");
+
+        return Path.Combine(folder, DefaultFileName);
+    }
 
     // An inherited source doesn't count, because other machines might not have it.
     private string? FindFeedKey() =>

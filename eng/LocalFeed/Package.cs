@@ -8,7 +8,8 @@ internal sealed partial record Package(string Id, string Version, string FullPat
 {
     public string FileName => Path.GetFileName(FullPath);
 
-    public static IReadOnlyList<Package> ReadAll(string folder)
+    /// <summary>Returns the packages in a folder, which must be complete. Otherwise, another feed could supply the missing packages.</summary>
+    public static IReadOnlyList<Package> ReadAll(string folder, IEnumerable<string> requiredIds)
     {
         List<Package> packages =
         [
@@ -17,8 +18,9 @@ internal sealed partial record Package(string Id, string Version, string FullPat
                where name.Success
                select new Package(name.Groups["id"].Value, name.Groups["version"].Value, path),
         ];
-        if (packages.Count == 0)
-            throw new InstallException($"'{folder}' contains no RedisLocking packages. Specify the folder that contains the .nupkg files.");
+        var missingIds = string.Join(", ", requiredIds.Except(packages.Select(package => package.Id)));
+        if (missingIds.Length > 0)
+            throw new InstallException($"'{folder}' must contain the .nupkg files of all packages. These are missing: {missingIds}.");
 
         return packages;
     }

@@ -1,17 +1,47 @@
 using System.Diagnostics;
 using System.Reflection;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace RedisLocking.LocalFeed;
 
 /// <summary>Builds the packages of the clone that contains this program.</summary>
-internal static class PackageBuilder
+internal static partial class PackageBuilder
 {
+    private const string SolutionFilter = "eng/Packages.slnf";
+
     private static readonly string RepositoryRoot =
         typeof(PackageBuilder).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == nameof(RepositoryRoot)).Value!;
+
+    /// <summary>Returns the IDs of all packages. The analyzers have no package of their own.</summary>
+    public static IEnumerable<string> GetPackageIds()
+    {
+        var filter = JsonNode.Parse(File.ReadAllText(Path.Combine(RepositoryRoot, SolutionFilter)))!;
+        return filter["solution"]!["projects"]!.AsArray().GetValues<string>()
+            .Select(project => Path.GetFileNameWithoutExtension(project.Replace('\\', '/')))
+            .Where(name => !name.StartsWith("RedisLocking.Analyzers", StringComparison.Ordinal));
+    }
+
+    /// <summary>Prevents another process from replacing the built packages until the result is disposed.</summary>
+    public static IDisposable LockOutput()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(RepositoryRoot, "artifacts"));
+        try
+        {
+            return File.Open(Path.Combine(folder.FullName, "packages.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException error)
+        {
+            throw new InstallException($"{error.Message} If another command is building the packages of this clone, wait for it to finish.");
+        }
+    }
 
     /// <summary>Runs <c>dotnet pack</c>, and returns the folder that contains the packages.</summary>
     public static string Build(string? version)
     {
+        if (version is not null && !VersionPattern().IsMatch(version))
+            throw new InstallException($"'{version}' isn't a package version. Use a form such as 1.2.3, 1.2.3.4 or 1.2.3-local.1.");
+
         var output = Path.Combine("artifacts", "packages");
         var folder = Path.Combine(RepositoryRoot, output);
         if (Directory.Exists(folder))
@@ -19,7 +49,7 @@ internal static class PackageBuilder
 
         List<string> arguments =
         [
-            "pack", "eng/Packages.slnf", "--output", output, "--nologo", "--verbosity", "quiet",
+            "pack", SolutionFilter, "--output", output, "--nologo", "--verbosity", "quiet",
             // The analyzers take half of the build time, and don't affect the output.
             "-p:RunAnalyzers=false",
             // Users commit the packages, so the assemblies must not contain local paths.
@@ -36,4 +66,7 @@ internal static class PackageBuilder
 
         return folder;
     }
+
+    [GeneratedRegex(@"^[0-9]+(\.[0-9]+){2,3}(-[0-9A-Za-z.-]+)?$", RegexOptions.ExplicitCapture)]
+    private static partial Regex VersionPattern();
 }

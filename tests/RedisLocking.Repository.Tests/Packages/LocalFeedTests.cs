@@ -97,7 +97,32 @@ public sealed class LocalFeedTests : IDisposable
         Should.Throw<InstallException>(() => Install(code: "changed")).Message.ShouldContain("--package-version 1.0.0.1");
         Install("1.0.0.1", code: "changed");
 
-        Package.ReadAll(FeedFolder).Select(package => package.Version).ShouldBe(["1.0.0", "1.0.0.1"], ignoreOrder: true);
+        Package.ReadAll(FeedFolder, [Id]).Select(package => package.Version).ShouldBe(["1.0.0", "1.0.0.1"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public void Folder_with_only_some_packages_is_rejected_with_the_names_of_the_others()
+    {
+        Install();
+
+        var error = Should.Throw<InstallException>(() => Package.ReadAll(FeedFolder, PackageBuilder.GetPackageIds()));
+
+        var missingIds = error.Message.Split("missing: ")[1].TrimEnd('.').Split(", ");
+        missingIds.ShouldBe(PackedProjects.All.Select(project => project.Name).Except([Id]), ignoreOrder: true);
+    }
+
+    [Fact]
+    public void Configuration_with_an_unusual_file_name_is_not_duplicated()
+    {
+        File.WriteAllText(Path.Combine(_application, "Nuget.config"), "<configuration />");
+        var isCaseSensitive = !File.Exists(Path.Combine(_application, "nuget.config"));
+
+        if (isCaseSensitive)
+            Should.Throw<InstallException>(() => Install()).Message.ShouldContain("Rename it to nuget.config");
+        else
+            Install();
+
+        Directory.GetFiles(_application).ShouldHaveSingleItem();
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
@@ -143,7 +168,7 @@ public sealed class LocalFeedTests : IDisposable
         File.WriteAllText(Path.Combine(contents, $"{Id}.dll"), code);
         ZipFile.CreateFromDirectory(contents, Path.Combine(built, $"{Id}.{version}.nupkg"));
 
-        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(built), TextWriter.Null);
+        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(built, [Id]), TextWriter.Null);
     }
 
     // Returns the folders that a restore would search for the package.
