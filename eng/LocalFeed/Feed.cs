@@ -24,6 +24,7 @@ internal static class Feed
 
         IncludePackagesInGit(folder);
         configuration.Save();
+        WarnAboutNestedFiles(configuration, output);
 
         var versions = string.Join(", ", packages.Select(package => package.Version).Distinct());
         output.WriteLine($"RedisLocking {versions} is in '{folder}'. Commit that folder and {configuration.FileName} with your code.");
@@ -48,6 +49,16 @@ internal static class Feed
             var folder = Path.Combine(cacheFolder, package.Id.ToLowerInvariant(), package.Version.ToLowerInvariant());
             if (package.ConflictsWith(Path.Combine(folder, package.FileName.ToLowerInvariant())))
                 output.WriteLine($"Warning: NuGet has cached a different build of {package.Id}, which it uses until you delete '{folder}'.");
+        }
+    }
+
+    private static void WarnAboutNestedFiles(FeedConfiguration configuration, TextWriter output)
+    {
+        foreach (var path in configuration.FindNestedFiles())
+        {
+            output.WriteLine(
+                $"Warning: '{path}' wasn't changed, and NuGet now ignores its sources unless they're listed under <packageSourceMapping>. " +
+                "If that file clears the inherited sources or mappings, also repeat the entries of the local feed in it.");
         }
     }
 

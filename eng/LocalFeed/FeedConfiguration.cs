@@ -49,6 +49,19 @@ internal sealed class FeedConfiguration
         Map(key, packageIds);
     }
 
+    /// <summary>Returns the configuration files in subfolders, which inherit the mapping but can have other sources.</summary>
+    public IEnumerable<string> FindNestedFiles()
+    {
+        var folder = Path.GetDirectoryName(_file.FullPath)!;
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            MatchCasing = MatchCasing.CaseInsensitive,
+            AttributesToSkip = FileAttributes.Hidden | FileAttributes.ReparsePoint,
+        };
+        return Directory.EnumerateFiles(folder, DefaultFileName, options).Where(path => Path.GetDirectoryName(path) != folder);
+    }
+
     public void Save() => _file.Save();
 
     private static string GetConfigPath(string folder)

@@ -125,6 +125,16 @@ public sealed class LocalFeedTests : IDisposable
         Directory.GetFiles(_application).ShouldHaveSingleItem();
     }
 
+    [Fact]
+    public void Configuration_in_a_subfolder_is_reported()
+    {
+        Install().ShouldNotContain("Warning");
+        var nested = Path.Combine(Directory.CreateDirectory(Path.Combine(_application, "Api")).FullName, "NuGet.Config");
+        File.WriteAllText(nested, "<configuration />");
+
+        Install().ShouldContain($"Warning: '{nested}' wasn't changed");
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static string Map(params (string Key, string Pattern)[] entries)
@@ -161,14 +171,17 @@ public sealed class LocalFeedTests : IDisposable
         File.WriteAllText(Path.Combine(_folder.FullName, "nuget.config"),
             $"<configuration><packageSources><clear /><add key='public' value='public' /></packageSources>{mapping}</configuration>");
 
-    private void Install(string version = "1.0.0", string code = "original")
+    // Returns the messages for the user.
+    private string Install(string version = "1.0.0", string code = "original")
     {
         var contents = _folder.CreateSubdirectory("contents").FullName;
         var built = _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
         File.WriteAllText(Path.Combine(contents, $"{Id}.dll"), code);
         ZipFile.CreateFromDirectory(contents, Path.Combine(built, $"{Id}.{version}.nupkg"));
 
-        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(built, [Id]), TextWriter.Null);
+        using var output = new StringWriter();
+        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(built, [Id]), output);
+        return output.ToString();
     }
 
     // Returns the folders that a restore would search for the package.
