@@ -19,7 +19,9 @@ for file in "${exempt_files[@]}"; do
   [ -f "$file" ] || stop "$file does not exist. Remove it from $exempt_list."
 done
 
-git ls-files -z --cached --others --exclude-standard >"${results:?}/lint-files" || stop "Cannot list the files. Run this command in a Git clone."
+# In an empty repository, every file that isn't ignored is untracked. This also works in a source archive.
+git init --quiet --bare "${results:?}/lint.git"
+git --git-dir="$results/lint.git" --work-tree=. ls-files -z --others --exclude-standard >"$results/lint-files" || stop "Cannot list the files."
 
 shell_files=() javascript_files=() workflows=()
 while IFS= read -r -d '' file; do
