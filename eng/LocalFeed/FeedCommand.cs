@@ -59,11 +59,11 @@ internal static class FeedCommand
         if (prebuilt is not null && version is not null)
             throw new InstallException("--package-version can't change the version of packages that are already built. Omit it or --from.");
 
-        // The configuration is read first, so that an error in it is reported before the slow build.
-        var configuration = new FeedConfiguration(folder.FullName);
+        // Report an invalid configuration before the slow build. It's read again afterward, because the user might edit it in the meantime.
+        _ = new FeedConfiguration(folder.FullName);
         using var outputLock = prebuilt is null ? PackageBuilder.LockOutput() : null;
         var packageFolder = prebuilt?.FullName ?? PackageBuilder.Build(version);
         var packages = Package.ReadAll(packageFolder, PackageBuilder.GetPackageIds());
-        Feed.Install(configuration, packages, Console.Out);
+        Feed.Install(new FeedConfiguration(folder.FullName), packages, Console.Out);
     }
 }
