@@ -37,8 +37,14 @@ internal static class Feed
         {
             throw new InstallException(
                 $"'{folder}' contains a different build of {conflict.Id} {conflict.Version}. NuGet caches each version, so it would ignore a replacement. " +
-                $"Build the packages with an unused version, as in --package-version {conflict.Version}.1.");
+                $"Build the packages with an unused version, as in --package-version {GetNextRevision(conflict.Version)}.");
         }
+    }
+
+    private static Version GetNextRevision(string packageVersion)
+    {
+        var version = Version.Parse(packageVersion.Split('-')[0]);
+        return new Version(version.Major, version.Minor, version.Build, Math.Max(version.Revision, 0) + 1);
     }
 
     // NuGet uses a cached package without checking which source it came from.

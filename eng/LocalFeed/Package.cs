@@ -42,6 +42,6 @@ internal sealed partial record Package(string Id, string Version, string FullPat
         }
     }
 
-    [GeneratedRegex(@"^(?<id>RedisLocking(\.[A-Za-z]+)*)\.(?<version>\d.*)\.nupkg$", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^(?<id>RedisLocking(\.[A-Za-z]+)*)\.(?<version>[0-9]+(\.[0-9]+){2,3}(-.+)?)\.nupkg$", RegexOptions.ExplicitCapture)]
     private static partial Regex FileNamePattern();
 }

@@ -96,6 +96,7 @@ public sealed class LocalFeedTests : IDisposable
 
         Should.Throw<InstallException>(() => Install(code: "changed")).Message.ShouldContain("--package-version 1.0.0.1");
         Install("1.0.0.1", code: "changed");
+        Should.Throw<InstallException>(() => Install("1.0.0.1", code: "changed again")).Message.ShouldContain("--package-version 1.0.0.2");
 
         Package.ReadAll(FeedFolder, [Id]).Select(package => package.Version).ShouldBe(["1.0.0", "1.0.0.1"], ignoreOrder: true);
     }
