@@ -1,5 +1,6 @@
 using RedisLocking.Benchmarks.CommandLine;
 using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Outages;
 using RedisLocking.Benchmarks.Reporting;
 using RedisLocking.Benchmarks.Requests;
 using RedisLocking.Benchmarks.Scenarios;
@@ -28,6 +29,12 @@ if (args is [StartupApp.Verb, var variant, var redis])
     return Success;
 }
 
+if (args is [OutageApp.Verb, var workload, .. var settings])
+{
+    await OutageApp.RunAsync(Enum.Parse<Workload>(workload), settings);
+    return Success;
+}
+
 IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
@@ -35,6 +42,7 @@ IScenario[] scenarios =
     new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
     new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
     new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),
+    new OutageScenario(Console.Error),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 

@@ -1,3 +1,5 @@
+using RedisLocking.Benchmarks.Outages;
+
 namespace RedisLocking.Benchmarks.CommandLine;
 
 /// <summary>Represents the command-line options.</summary>
@@ -29,6 +31,8 @@ internal sealed record BenchmarkOptions
 
     /// <summary>Gets a value indicating whether to use short rounds, which verify that the scenarios run but don't produce reliable results.</summary>
     public bool Quick { get; init; }
+
+    public OutageOptions Outage { get; init; } = OutageOptions.Default;
 
     public bool Help { get; init; }
 

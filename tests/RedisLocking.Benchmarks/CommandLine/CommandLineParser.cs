@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Outages;
 using RedisLocking.Benchmarks.Scenarios;
 
 namespace RedisLocking.Benchmarks.CommandLine;
@@ -11,6 +12,8 @@ internal static class CommandLineParser
     private const int MaxRounds = 100;
     private const int MaxWorkers = 4096;
     private const int MaxLatencyMilliseconds = 100;
+    private const int MaxRate = 10_000;
+    private const int MaxSeconds = 600;
 
     private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw", "request"];
 
@@ -31,6 +34,14 @@ internal static class CommandLineParser
           --json             print one JSON object per line and nothing else
           --page FILE        also replace the tables of these scenarios in a Markdown page
           --help             print this
+
+        Options of {OutageScenario.ScenarioName}, which always starts private Redis servers and measures each row once:
+          --workloads A,B,…  {FormatNames<Workload>()} (default locked,idempotent,peer)
+          --faults A,B,…     {FormatNames<Fault>()} (default restart,pause,failover)
+          --rate N           requests per second                            (1 to 10000, default 1000, or 500 for idempotent and service)
+          --downtime S       seconds for which Redis is unavailable         (1 to 600, default 9)
+          --warm-up S        seconds of traffic before the fault            (1 to 600, default 20)
+          --logs DIRECTORY   save the application's log of each row
 
         The durations are estimates for two cores. tests/RedisLocking.Benchmarks/README.md explains the results.
         Exit code: 0 measured; 1 something failed; 2 the options are wrong; 130 stopped by Ctrl+C.
@@ -55,7 +66,7 @@ internal static class CommandLineParser
                 "--help" or "-h" or "-?" => options with { Help = true },
                 All => options with { Scenarios = [.. scenarios] },
                 _ when scenarios.Contains(argument) => options with { Scenarios = [.. options.Scenarios, argument] },
-                _ => throw new UsageException($"'{argument}' is neither an option nor a scenario."),
+                _ => options with { Outage = ParseOutageOption(options.Outage, argument, remaining) },
             };
         }
 
@@ -64,6 +75,17 @@ internal static class CommandLineParser
         ValidateCombination(options, hasLatency: arguments.Contains("--latency"));
         return options;
     }
+
+    private static OutageOptions ParseOutageOption(OutageOptions options, string argument, Queue<string> remaining) => argument switch
+    {
+        "--workloads" => options with { Workloads = ParseNames<Workload>(argument, ReadValue(argument, remaining)) },
+        "--faults" => options with { Faults = ParseNames<Fault>(argument, ReadValue(argument, remaining)) },
+        "--rate" => options with { Rate = ParseNumber(argument, ReadValue(argument, remaining), MaxRate) },
+        "--downtime" => options with { Downtime = ParseSeconds(argument, ReadValue(argument, remaining)) },
+        "--warm-up" => options with { WarmUp = ParseSeconds(argument, ReadValue(argument, remaining)) },
+        "--logs" => options with { LogDirectory = ReadValue(argument, remaining) },
+        _ => throw new UsageException($"'{argument}' is neither an option nor a scenario."),
+    };
 
     private static void ValidateCombination(BenchmarkOptions options, bool hasLatency)
     {
@@ -74,7 +96,23 @@ internal static class CommandLineParser
             throw new UsageException("--page records all cases at the default latency, so it cannot be combined with --case or --latency.");
         if (hasLatency && options.Redis is { } endpoint && !LatencyProxy.IsLocal(endpoint))
             throw new UsageException("--latency requires a Redis server on localhost or 127.0.0.1.");
+        if (options.Outage != OutageOptions.Default && !options.Scenarios.Contains(OutageScenario.ScenarioName))
+            throw new UsageException($"--workloads, --faults, --rate, --downtime, --warm-up and --logs require the {OutageScenario.ScenarioName} scenario.");
     }
+
+    private static T[] ParseNames<T>(string option, string text)
+        where T : struct, Enum
+    {
+        var names = text.Split(',');
+        if (names.Except(Enum.GetNames<T>(), StringComparer.OrdinalIgnoreCase).Any())
+            throw new UsageException($"{option} accepts {FormatNames<T>()}, not '{text}'.");
+        return [.. names.Select(name => Enum.Parse<T>(name, ignoreCase: true)).Distinct()];
+    }
+
+    private static string FormatNames<T>()
+        where T : struct, Enum => string.Join(", ", Enum.GetNames<T>()).ToLowerInvariant();
+
+    private static TimeSpan ParseSeconds(string option, string text) => TimeSpan.FromSeconds(ParseNumber(option, text, MaxSeconds));
 
     private static TimeSpan ParseLatency(string option, string text) => TimeSpan.FromMilliseconds(ParseNumber(option, text, MaxLatencyMilliseconds));
 

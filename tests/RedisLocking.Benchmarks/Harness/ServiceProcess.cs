@@ -16,17 +16,23 @@ internal sealed class ServiceProcess : IAsyncDisposable
         _address = new Uri(address);
     }
 
+    /// <summary>Returns the <c>dotnet</c> arguments that run the service with anonymous access and a rate limit that no benchmark reaches.</summary>
+    public static string[] GetArguments(string redis) =>
+    [
+        Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"),
+        "--Service:AllowAnonymous=true",
+        "--Service:RequestsPerSecond=1000000",
+        $"--Redis:ConnectionString={redis}",
+    ];
+
     /// <summary>Starts the service for a Redis endpoint, and waits until it's listening.</summary>
     public static async Task<ServiceProcess> StartAsync(string redis, string keyPrefix)
     {
         string[] arguments =
         [
-            Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"),
+            .. GetArguments(redis),
             "--urls",
             "http://127.0.0.1:0",
-            "--Service:AllowAnonymous=true",
-            "--Service:RequestsPerSecond=1000000",
-            $"--Redis:ConnectionString={redis}",
             $"--Redis:KeyPrefix={keyPrefix}",
             "--Logging:LogLevel:Default=Warning",
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
