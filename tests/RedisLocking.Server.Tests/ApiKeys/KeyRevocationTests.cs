@@ -36,7 +36,7 @@ public sealed class KeyRevocationTests(RedisServerFixture redis) : IAsyncLifetim
         await _service.DisposeAsync();
     }
 
-    [Theory]
+    [Theory, NotOnGarnet]
     [InlineData(null, "")]
     [InlineData("lock", "order: cart:")]
     [InlineData(AllScopes, "cart:")]

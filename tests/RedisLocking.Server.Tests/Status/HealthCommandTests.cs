@@ -18,13 +18,20 @@ public sealed class HealthCommandTests
     [InlineData("http://localhost:84/healthz", "urls=https://*:443;http://[::]:84")]
     [InlineData("https://localhost:443/healthz", "https_ports=443")]
     [InlineData("http://127.0.0.1:85/healthz", "urls=http://+:83", "Kestrel:Endpoints:Own:Url=http://127.0.0.1:85")]
-    [InlineData("http://localhost:8080/healthz", "urls=http://unix:/run/locks.sock")]
     public void Health_URL_is_derived_from_the_configured_listen_address(string expected, params string[] settings)
     {
         var values = settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1]));
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
 
         HealthCommand.GetHealthUri(configuration).ShouldBe(new Uri(expected));
+    }
+
+    [Fact]
+    public void Health_URL_ignores_a_Unix_socket()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("urls", ListenUrls.UnixSocket)]).Build();
+
+        HealthCommand.GetHealthUri(configuration).ShouldBe(new Uri("http://localhost:8080/healthz"));
     }
 
     [Fact]

@@ -15,6 +15,8 @@ namespace RedisLocking.Server.Tests.Telemetry;
 [Tier.Unit]
 public sealed class MetricsAddressTests
 {
+    public static TheoryData<string, bool> UnixSocketCase => new() { { ListenUrls.UnixSocket, true } };
+
     [Theory]
     [InlineData("", false, 1)]
     [InlineData("*", false, 0)]
@@ -35,11 +37,12 @@ public sealed class MetricsAddressTests
 
     [Theory]
     [InlineData("", true)]
-    [InlineData("http://localhost:80;http://[::1]:81;http://10.0.0.7:82;http://unix:/run/locks.sock;http://*:9090", true)]
+    [InlineData("http://localhost:80;http://[::1]:81;http://10.0.0.7:82;http://*:9090", true)]
     [InlineData("http://127.0.0.1:80;http://+:81", false)]
     [InlineData("http://0.0.0.0:80", false)]
     [InlineData("http://[::]:80", false)]
     [InlineData("http://locks.example:80", false)]
+    [MemberData(nameof(UnixSocketCase))]
     public void Metrics_port_is_wider_than_the_service_only_if_all_service_addresses_are_restricted(string urls, bool isWider) =>
         MetricsPort.ListensMoreWidelyThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
 
