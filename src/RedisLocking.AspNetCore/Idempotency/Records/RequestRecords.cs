@@ -23,17 +23,14 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAndGetVerdictAsync"/>
     /// if the lock was acquired, or else to <see cref="GetVerdictWithoutLockAsync"/>.
     /// </summary>
-    public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
+    public ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (responseStore is not ILockingResponseStore combinedStore)
-        {
-            var lease = await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
-            return new KeyAttempt(lease, Records: null);
-        }
+            return TryAcquireWithoutRecordsAsync(mutex, wait, cancellationToken);
 
         var shared = CreateRecordToBegin(request.Shared);
         var scoped = CreateRecordToBegin(request.Scoped);
-        return await combinedStore.TryAcquireAsync(mutex, [shared, scoped], wait, cancellationToken).ConfigureAwait(false);
+        return combinedStore.TryAcquireAsync(mutex, [shared, scoped], wait, cancellationToken);
     }
 
     /// <summary>Returns the verdict for a request that didn't acquire the lock. Such a request never runs.</summary>
@@ -97,6 +94,12 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
 
         async Task<AnswerRecord> BeginRecordAsync(RecordAddress recordAddress, ReadOnlyMemory<byte> digest) =>
             await responseStore.BeginAsync(recordAddress.Name, token, digest, keepFor, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async ValueTask<KeyAttempt> TryAcquireWithoutRecordsAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var lease = await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        return new KeyAttempt(lease, Records: null);
     }
 
     /// <summary>Returns the verdict, or null if this endpoint has no stored response and the key wasn't used for a different request.</summary>

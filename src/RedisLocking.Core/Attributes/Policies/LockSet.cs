@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>
@@ -22,11 +24,16 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
         try
         {
             var isSingleAttempt = distinctNames.Count == 1 && policy.Wait == TimeSpan.Zero;
-            ILockLease? lease;
-            if (isSingleAttempt)
-                lease = await TryWithoutWaitAsync(target, cancellationToken).ConfigureAwait(false);
-            else
-                lease = await AcquireWithWaitAsync(target, cancellationToken).ConfigureAwait(false);
+
+            // A built-in lock needs no fallback for mocks. Calling it directly saves a rethrow for each request during an outage.
+            var isBuiltIn = target is DistributedLock;
+            var lease = (isSingleAttempt, isBuiltIn) switch
+            {
+                (isSingleAttempt: true, isBuiltIn: true) => await target.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false),
+                (isSingleAttempt: false, isBuiltIn: true) => await target.AcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false),
+                (isSingleAttempt: true, isBuiltIn: false) => await TryWithoutWaitAsync(target, cancellationToken).ConfigureAwait(false),
+                _ => await AcquireWithWaitAsync(target, cancellationToken).ConfigureAwait(false),
+            };
             return lease is null ? new LockSetAttempt(Lease: null, distinctNames[0]) : new LockSetAttempt(lease, ConflictingName: null);
         }
         catch (LockConflictException conflict)
