@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.Options;
+using RedisLocking.Core.Logging;
 using RedisLocking.Diagnostics;
 using RedisLocking.Server.ApiDescription;
 using RedisLocking.Server.ApiKeys;
@@ -122,6 +123,7 @@ internal static class LockService
         services.AddSingleton<IdempotentRelease>();
         services.AddLockObserver<RateLimitExemptions>();
         services.AddSingleton<ForcedReleases>();
+        services.AddSingleton<OutageLog>();
         services.AddSingleton<LeaderStream>();
         services.AddSingleton<ChangeStream>();
         services.AddSingleton<IdempotentAcquireHandler>();

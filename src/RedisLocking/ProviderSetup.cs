@@ -5,6 +5,7 @@ using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Development;
 using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Logging;
 using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
@@ -30,6 +31,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
 
     public IsolatedLogger Logger { get; } = new(loggerFactory?.CreateLogger(LockLog.Category));
 
+    public OutageLog OutageLog { get; } = new(timeProvider);
+
     public LockMetrics Metrics { get; } = new(meterFactory);
 
     public KeySpace Keys { get; } = new(options.KeyPrefix);
@@ -54,6 +57,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public LeaseHost CreateHost(RedisConnection? connection) => new(Clock, Metrics, Logger)
     {
         Connection = connection,
+        OutageLog = OutageLog,
         ReleasesInBackground = options.ReleaseInBackground,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
         Rules = new FlowRules(options.Deadlocks, Logger, CreateLockOrderMonitorIfEnabled()),
@@ -62,6 +66,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     /// <summary>Waits for queued log entries and measurements. The timeout is in real time, because an injected clock might be paused.</summary>
     public async Task FlushTelemetryAsync()
     {
+        OutageLog.Dispose();
         var flushed = Task.WhenAll(Logger.FlushAsync(), Metrics.FlushAsync());
         await flushed.WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

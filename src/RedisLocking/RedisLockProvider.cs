@@ -346,6 +346,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             ResponseRetry = RedisResponseStore.CreateRetry(_host, _options.MaxOutage),
             Jobs = _jobs,
             GetWarningAsync = _connection.Eviction!.GetWarningAsync,
+            OutageLog = _setup.OutageLog,
             IsInRedis = true,
             MaxTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
         };

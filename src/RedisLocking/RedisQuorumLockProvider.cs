@@ -206,6 +206,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         {
             ResponseRetry = RedisResponseStore.CreateRetry(_host, _options.MaxOutage),
             GetWarningAsync = GetWarningAsync,
+            OutageLog = _setup.OutageLog,
             IsInRedis = true,
             MaxTtl = _options.EffectiveHoldOff,
             ExpectUnusedServers = _unusedServers.Request,

@@ -1,8 +1,14 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.MediatR.Tests;
 
 /// <summary>A lock provider whose store is always unavailable.</summary>
-internal sealed class UnavailableLockProvider : ILockProvider
+internal sealed class UnavailableLockProvider : ILockProvider, IServiceProvider
 {
+    public ProviderFeatures? Features { get; init; }
+
+    public object? GetService(Type serviceType) => Features?.GetService(serviceType);
+
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => new UnavailableLock(name);
 
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => new UnavailableLock(name);

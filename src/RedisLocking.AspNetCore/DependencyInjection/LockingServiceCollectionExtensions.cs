@@ -15,6 +15,7 @@ using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -66,6 +67,7 @@ public static class LockingServiceCollectionExtensions
         services.AddMetrics();
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
         services.TryAddScoped<ILockLease>(InjectedLease.Create);
+        services.TryAddSingleton<OutageLog>();
         services.AddSingleton<RequestMetrics>();
         services.AddSingleton<LockRejections>();
         services.AddSingleton<EndpointLocks>();

@@ -1,6 +1,8 @@
 using System.ComponentModel;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.AspNetCore.Problems;
+using RedisLocking.Core.Logging;
 using RedisLocking.Optimistic;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -16,6 +18,7 @@ public static class VersionedStoreAnswersServiceCollectionExtensions
     public static IServiceCollection AddVersionedStoreExceptionHandler(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
+        services.TryAddSingleton<OutageLog>();
         ProblemPageFallback.Add(services);
         return services.AddProblemDetails().AddExceptionHandler<VersionExceptionHandler>();
     }

@@ -157,6 +157,9 @@ internal static partial class RequestLog
         "A request failed with 503 because it lost its lock or the lock store is unavailable", EventName = "EndedUnavailable")]
     public static partial void FailedUnavailable(this ILogger logger, Exception failure);
 
+    [LoggerMessage(50, LogLevel.Warning, "A request failed with 503 because the versioned store is unavailable")]
+    public static partial void VersionedStoreUnavailable(this ILogger logger, Exception failure);
+
     [LoggerMessage(34, LogLevel.Warning,
         "No request to {Route} has had an Idempotency-Key yet, and a request succeeded without it, so a retry would run again. Send the header from "
         + "clients, or set Key to read the key from another location. To reject such requests, set RequireKey = true in [Idempotent]")]

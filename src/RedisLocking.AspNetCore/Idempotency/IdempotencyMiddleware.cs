@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -24,6 +25,7 @@ internal sealed class IdempotencyMiddleware(
     LockRejections rejections,
     RequestMetrics metrics,
     IOptions<AntiforgeryOptions> antiforgery,
+    OutageLog outageLog,
     ILogger<IdempotencyMiddleware> logger)
 {
     private static readonly RequestError MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
@@ -135,14 +137,14 @@ internal sealed class IdempotencyMiddleware(
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Proceeded);
-            logger.ProceedingWithoutIdempotencyCheck(tags.Route, tags.Policy, failure);
+            outageLog.For(logger, failure, tags.Route).ProceedingWithoutIdempotencyCheck(tags.Route, tags.Policy, failure);
             await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
             return;
         }
         catch (LockUnavailableException failure)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
-            logger.RejectedUnavailable(tags.Route, failure);
+            outageLog.For(logger, failure).RejectedUnavailable(tags.Route, failure);
             await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }

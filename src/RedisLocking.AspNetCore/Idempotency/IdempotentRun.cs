@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -11,7 +12,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// The response is buffered until it's stored. A stream or an oversized body is instead forwarded to the client as it's written. A response is suppressed
 /// if the transaction of a <c>[Fenced]</c> endpoint fails, or if <c>AtMostOnce</c> can't record the start of the handler.
 /// </remarks>
-internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
+internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, OutageLog outageLog, ILogger<IdempotentRun> logger)
 {
     /// <summary>Runs the endpoint, stores and sends its response, and releases the key's lock.</summary>
     /// <param name="context">The request.</param>
@@ -82,7 +83,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
         catch (Exception failure)
         {
-            logger.ReleaseFailed(tags.Route, failure);
+            outageLog.For(logger, failure).ReleaseFailed(tags.Route, failure);
         }
     }
 
@@ -206,7 +207,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         switch (problem)
         {
             case ResponseProblem.Outage:
-                logger.RejectedUnavailable(tags.Route, pending.Outage!);
+                outageLog.For(logger, pending.Outage).RejectedUnavailable(tags.Route, pending.Outage!);
                 break;
             case ResponseProblem.Outdated:
                 logger.ResponseOutdated(tags.Route);

@@ -1,11 +1,14 @@
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.Core.Logging;
 using RedisLocking.Optimistic;
 
 namespace RedisLocking.AspNetCore.Optimistic;
 
 /// <summary>Converts versioned store exceptions from any endpoint to HTTP responses. A response never contains the current value.</summary>
-internal sealed class VersionExceptionHandler : IExceptionHandler
+internal sealed class VersionExceptionHandler(OutageLog outageLog, ILogger<VersionExceptionHandler> logger) : IExceptionHandler
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
@@ -24,6 +27,7 @@ internal sealed class VersionExceptionHandler : IExceptionHandler
                 return true;
 
             case StoreUnavailableException:
+                outageLog.For(logger, exception).VersionedStoreUnavailable(exception);
                 await VersionResponses.WriteUnavailableAsync(httpContext).ConfigureAwait(false);
                 return true;
 

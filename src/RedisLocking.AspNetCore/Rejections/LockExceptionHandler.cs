@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
@@ -12,7 +13,7 @@ namespace RedisLocking.AspNetCore.Rejections;
 /// developer exception page, and, with <c>AddRedisLocks</c>, as the outermost middleware for an application that has neither.
 /// </summary>
 /// <remarks>Exceptions are never caught closer to the endpoint, because middleware that commits a transaction must see the failure.</remarks>
-internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<LockExceptionHandler> logger)
+internal sealed class LockExceptionHandler(LockRejections rejections, OutageLog outageLog, ILogger<LockExceptionHandler> logger)
     : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
@@ -21,7 +22,7 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
             return false;
 
         if (rejection.Reason is LockRejectionReason.Unavailable)
-            logger.FailedUnavailable(exception);
+            outageLog.For(logger, exception).FailedUnavailable(exception);
         await rejections.WriteAsync(httpContext, rejection).ConfigureAwait(false);
         return true;
     }

@@ -5,12 +5,13 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>Acquires and releases the locks of requests, creates their rejections, and records the metrics and logs.</summary>
 internal sealed class RequestLocker(
-    LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers,
+    LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers, OutageLog outageLog,
     TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
     private static readonly RejectionResult ClientDisconnected = new(static (context, _) =>
@@ -48,13 +49,13 @@ internal sealed class RequestLocker(
         {
             // A lock type mismatch (IsOtherKind) is excluded. It isn't an outage: another caller holds the name, so the request must not proceed.
             metrics.RecordAttempt(tags, RequestResults.Proceeded, startedAt);
-            logger.ProceedingWithoutLock(tags.Route, tags.Policy, failure);
+            outageLog.For(logger, failure, tags.Route).ProceedingWithoutLock(tags.Route, tags.Policy, failure);
             return default;
         }
         catch (LockUnavailableException failure)
         {
             metrics.RecordAttempt(tags, RequestResults.Unavailable, startedAt);
-            logger.RejectedUnavailable(tags.Route, failure);
+            outageLog.For(logger, failure).RejectedUnavailable(tags.Route, failure);
             return new(Rejection: RejectUnavailable(policy));
         }
         catch (OperationCanceledException) when (context.HasClientDisconnected())
@@ -99,7 +100,7 @@ internal sealed class RequestLocker(
         }
         catch (Exception failure)
         {
-            Logger.ReleaseFailed(tags.Route, failure);
+            outageLog.For(Logger, failure).ReleaseFailed(tags.Route, failure);
         }
     }
 

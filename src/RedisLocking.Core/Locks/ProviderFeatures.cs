@@ -1,4 +1,5 @@
 using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.Core.Locks;
 
@@ -15,6 +16,9 @@ internal sealed class ProviderFeatures
 
     /// <summary>Gets the retry policy for storing an idempotent response in Redis, or null if the provider doesn't use Redis.</summary>
     public OutageRetry? ResponseRetry { get; init; }
+
+    /// <summary>Gets the log summarizer that uses the provider's clock and is disposed with it, or null if the provider doesn't use Redis.</summary>
+    public OutageLog? OutageLog { get; init; }
 
     public IJobRecords? Jobs { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Core.Logging;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Diagnostics;
@@ -12,7 +13,8 @@ namespace RedisLocking.Server.Changes;
 /// Streams the changes of a key range to a client, exactly once and in order. The ID of each event is the position of its change, which the client sends
 /// when it reconnects.
 /// </summary>
-internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, WaiterLimit waiterLimit, TimeProvider time, ILogger<ChangeStream> logger)
+internal sealed class ChangeStream(
+    IVersionedStore store, BodyMemory memory, WaiterLimit waiterLimit, TimeProvider time, OutageLog outageLog, ILogger<ChangeStream> logger)
 {
     public async Task<IResult> ServeAsync(HttpContext context, KeyRange range, ChangePosition? after)
     {
@@ -35,7 +37,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         catch (Exception exception) when (context.Response.HasStarted && exception is StoreUnavailableException or InvalidOperationException)
         {
             // The response has started, so the client receives the error only when it reconnects.
-            logger.ChangeStreamClosed(exception.Message);
+            outageLog.For(logger, exception).ChangeStreamClosed(exception.Message);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {

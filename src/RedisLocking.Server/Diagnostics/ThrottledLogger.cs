@@ -1,13 +1,13 @@
 namespace RedisLocking.Server.Diagnostics;
 
 /// <summary>
-/// Limits how often each event is logged, and reports the number of suppressed messages. During an outage or overload, a message for each
-/// request would flood the log and, because the console logger blocks when its queue is full, slow down the service.
+/// Limits the events that each identify a different cleanup or client, and reports the number of suppressed messages. During an outage or overload,
+/// these messages would flood the log and, because the console logger blocks when its queue is full, slow down the service.
 /// </summary>
 internal sealed class ThrottledLogger(ILogger inner, TimeProvider time) : ILogger
 {
     /// <summary>The maximum number of messages with the same event ID in one <see cref="Interval"/>.</summary>
-    public const int MaxMessages = 100;
+    public const int MaxMessages = 20;
 
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 

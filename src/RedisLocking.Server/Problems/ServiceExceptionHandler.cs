@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Diagnostics;
+using RedisLocking.Core.Logging;
 using RedisLocking.Optimistic;
 using RedisLocking.Scripting;
 using RedisLocking.Server.Diagnostics;
@@ -8,10 +9,8 @@ namespace RedisLocking.Server.Problems;
 /// <summary>
 /// Converts the exceptions of endpoints to problem details responses. Lock conflicts aren't exceptions, because endpoints return them directly.
 /// </summary>
-internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<ServiceExceptionHandler> logger) : IExceptionHandler
+internal sealed class ServiceExceptionHandler(OutageLog outageLog, ILogger<ServiceExceptionHandler> logger) : IExceptionHandler
 {
-    private readonly ThrottledLogger _logger = new(logger, time);
-
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
         var response = CreateResponse(httpContext, exception);
@@ -40,28 +39,28 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
 
             case LockUnavailableException or StoreUnavailableException { MayHaveHappened: false }
                 when exception.InnerException is StoreFailure failure && ServerErrors.IsRejectedCommand(failure.Message):
-                _logger.StoreUnavailable(exception.Message);
+                outageLog.For(logger, exception).StoreUnavailable(exception.Message);
                 return ServiceProblems.CommandRejected(context);
 
             case StoreUnavailableException { MayHaveHappened: false } when IsOutOfMemory(exception):
-                _logger.StoreOutOfMemory(exception.Message);
+                outageLog.For(logger, exception).StoreOutOfMemory(exception.Message);
                 return CreateResponse(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
 
             case LockUnavailableException when IsOutOfMemory(exception):
-                _logger.StoreOutOfMemory(exception.Message);
+                outageLog.For(logger, exception).StoreOutOfMemory(exception.Message);
                 return ServiceProblems.OutOfMemory(context);
 
             case LockUnavailableException unavailable:
-                _logger.StoreUnavailable(unavailable.Message);
+                outageLog.For(logger, exception).StoreUnavailable(unavailable.Message);
                 return ServiceProblems.Unavailable(context);
 
             case StoreUnavailableException unavailable:
-                _logger.StoreUnavailable(unavailable.Message);
+                outageLog.For(logger, exception).StoreUnavailable(unavailable.Message);
                 return ServiceProblems.StoreUnavailable(context, unavailable.MayHaveHappened);
 
             // The lease was lost before the client received it. The client can retry.
             case LockLostException lost:
-                _logger.StoreUnavailable(lost.Message);
+                outageLog.For(logger, exception).StoreUnavailable(lost.Message);
                 return ServiceProblems.Unavailable(context);
 
             case BadHttpRequestException badRequest:

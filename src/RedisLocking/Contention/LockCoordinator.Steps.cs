@@ -185,7 +185,7 @@ internal partial class LockCoordinator
     private void RejectWaiters(List<Waiter> rejected, Step step)
     {
         if (step.Failure is { } failure)
-            Host.Logger.AcquireFailed(Keys.Name, failure.Message);
+            Host.GetLogger(failure).AcquireFailed(Keys.Name, failure.Message);
         foreach (var waiter in rejected)
         {
             if (step.Failure is { } cause)

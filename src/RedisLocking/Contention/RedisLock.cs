@@ -167,7 +167,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (StoreFailure failure)
         {
-            Host.Logger.AcquireFailed(Name, failure.Message);
+            Host.GetLogger(failure).AcquireFailed(Name, failure.Message);
             var unavailable = LockCoordinator.CreateUnavailableException(Name, failure);
             RecordUnavailable(unavailable, startedAt, activity);
             throw unavailable;

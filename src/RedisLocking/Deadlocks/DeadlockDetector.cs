@@ -172,7 +172,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             if (_isFailureLogged || host.IsClosing || waits.Length == 0)
                 return;
             _isFailureLogged = true;
-            host.Logger.DeadlockSearchFailed(failure.Message);
+            host.OutageLog.For(host.Logger, failure).DeadlockSearchFailed(failure.Message);
         }
     }
 

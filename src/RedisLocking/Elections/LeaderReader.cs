@@ -88,7 +88,7 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
             if (!_isOutageLogged && HasObservers)
             {
                 _isOutageLogged = true;
-                kind.Host.Logger.LeaderUnknown(keys.Name, outage.Message);
+                kind.Host.GetLogger(outage).LeaderUnknown(keys.Name, outage.Message);
             }
         }
         catch (StoreFailure failure)

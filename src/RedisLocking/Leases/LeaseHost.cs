@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
 using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Logging;
 using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Scripting;
@@ -33,6 +34,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public ILogger Logger => logger;
 
+    public OutageLog OutageLog { get; init; } = new(clock.Provider);
+
     /// <summary>Gets the connection to the Redis server that stores the locks, or null for a quorum.</summary>
     public RedisConnection? Connection { get; init; }
 
@@ -58,6 +61,9 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public bool IsClosing => _closing;
 
     public int UnreleasedCount => Volatile.Read(ref _unreleasedCount);
+
+    /// <summary>Returns the logger for a failed call. Failures of the store are summarized, but a problem with a specific lock is always logged.</summary>
+    public ILogger GetLogger(StoreFailure failure) => failure.LockProblem is null ? OutageLog.For(logger, failure) : logger;
 
     /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
     public Task WaitForCleanupAsync(LockName name)
@@ -98,7 +104,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     }
 
     public void OnRenewalFailed(RedisLease lease, TimeSpan remaining, StoreFailure failure) =>
-        logger.RenewalFailed(lease.Name, lease.LeaseId, remaining, failure.Message);
+        GetLogger(failure).RenewalFailed(lease.Name, lease.LeaseId, remaining, failure.Message);
 
     public void OnHeldOverTtl(RedisLease lease, TimeSpan ttl) => logger.LeaseHeldLongerThanTtl(lease.Name, lease.LeaseId, ttl);
 
@@ -119,7 +125,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public void OnReleaseFailed(LockEntry entry, StoreFailure failure)
     {
         metrics.RecordRelease(entry.Kind, LockResults.Unavailable);
-        logger.ReleaseFailed(entry.Keys.Name, entry.Id, failure.Message);
+        GetLogger(failure).ReleaseFailed(entry.Keys.Name, entry.Id, failure.Message);
         DecrementUnreleased();
     }
 

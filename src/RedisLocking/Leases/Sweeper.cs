@@ -133,7 +133,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
             _isDeleted = true;
             Host.Metrics.RecordSweep();
-            Host.Logger.OrphanedLeaseDeleted(leaseId);
+            Host.OutageLog.For(Host.Logger).OrphanedLeaseDeleted(leaseId);
             return true;
         }
 

@@ -1,6 +1,8 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Logging;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
@@ -38,6 +40,21 @@ public sealed class OutageTests : IAsyncDisposable
             "RedisLocking.MediatR Warning 1: The lock store is unavailable. "
             + "Running request Pay without its lock, as allowed by its policy (LockUnavailableException)",
         ]);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100)]
+    public async Task Proceed_policy_logs_one_warning_regardless_of_the_number_of_requests(int count)
+    {
+        using var outageLog = new OutageLog(new ManualTime());
+        _app.Services.AddSingleton<ILockProvider>(new UnavailableLockProvider { Features = new() { OutageLog = outageLog } });
+        _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
+
+        for (var id = 0; id < count; id++)
+            await _app.Sender.Send(new Pay(id));
+
+        _log.Count(line => line.StartsWith("RedisLocking.MediatR Warning", StringComparison.Ordinal)).ShouldBe(1);
     }
 
     [Fact]

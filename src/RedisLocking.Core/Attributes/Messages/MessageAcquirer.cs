@@ -4,6 +4,7 @@ using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
@@ -22,6 +23,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     private readonly LockLeaseAccessor _leaseAccessor = new();
 
     private LockPolicy Policy => settings.Policy;
+
+    private OutageLog OutageLog => LazyInitializer.EnsureInitialized(ref field, () => ProviderFeatures.From(provider).OutageLog ?? new OutageLog());
 
     /// <summary>Returns the lease or the conflict. Returns neither if the store is unavailable and the policy is to proceed.</summary>
     /// <param name="names">The lock names of the message.</param>
@@ -56,7 +59,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
-            logger?.ProceedingWithoutLock(unavailable, settings.Type.Name);
+            if (logger is not null)
+                OutageLog.For(logger, unavailable, settings.Type.Name).ProceedingWithoutLock(unavailable, settings.Type.Name);
             return default; // Neither a lease nor a conflict, so the handler runs without the lock.
         }
 

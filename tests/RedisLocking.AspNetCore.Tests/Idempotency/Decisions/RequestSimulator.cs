@@ -11,6 +11,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
@@ -44,7 +45,11 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
     public RequestSimulator()
     {
         var rejections = new LockRejections(Options.Create(new LockingOptions { OnRejected = (rejected, _) => FakeServer.RejectAsync(rejected) }));
-        _run = new IdempotentRun(rejections, new RequestMetrics(this), this);
+
+        // A disposed instance summarizes nothing, so the entries of a request don't depend on the previous requests.
+        var outageLog = new OutageLog();
+        outageLog.Dispose();
+        _run = new IdempotentRun(rejections, new RequestMetrics(this), outageLog, this);
         _fenced = new FencedRequests(rejections, NullLogger<FencedRequests>.Instance);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
