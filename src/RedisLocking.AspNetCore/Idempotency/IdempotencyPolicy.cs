@@ -57,6 +57,10 @@ public sealed record IdempotencyPolicy
 
     /// <summary>Gets how long a response is stored. After this time, a request with the same key runs again.</summary>
     /// <value>From 1 second to <see cref="MaxKeepFor"/>. The default is 24 hours.</value>
+    /// <remarks>
+    /// In Redis, stored responses use about <c>new keys per second × KeepFor in seconds × (1.2 KB + response size)</c>. For example, 10 requests per
+    /// second with 2 KB responses use 2.8 GB after 24 hours.
+    /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public TimeSpan KeepFor
     {

@@ -19,6 +19,10 @@ end
 if token == ARGV[1] and writer == ARGV[5] and tonumber(call) >= tonumber(ARGV[6]) then
   return 1
 end
+
+-- At maxmemory, Redis lets a script add data only after it has written. If the response were rejected, a retry would run the handler again.
+-- The second PEXPIRE is for a record that has expired in the meantime.
+redis.call('PEXPIRE', KEYS[1], ARGV[3])
 redis.call('HMSET', KEYS[1], 'token', ARGV[1], 'request', ARGV[2], 'answer', ARGV[4], 'writer', ARGV[5], 'call', ARGV[6])
 redis.call('PEXPIRE', KEYS[1], ARGV[3])
 return 1

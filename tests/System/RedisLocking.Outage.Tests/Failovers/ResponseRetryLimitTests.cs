@@ -20,8 +20,8 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         ShouldRespondAsync(ttl: TimeSpan.FromSeconds(10), maxOutage: Hour, _ => RejectWritesAsync());
 
     [Fact]
-    public Task Response_is_sent_without_being_stored_if_Redis_is_full() =>
-        ShouldRespondAsync(ttl: Hour, maxOutage: Hour, _ => Server.CliAsync("CONFIG", "SET", "maxmemory", "1"));
+    public Task Response_is_sent_without_being_stored_if_Redis_denies_the_write() =>
+        ShouldRespondAsync(ttl: Hour, maxOutage: Hour, _ => Server.CliAsync("ACL", "SETUSER", "default", "-hmset"));
 
     [Fact]
     public async Task Response_is_sent_without_being_stored_when_the_provider_is_disposed()
