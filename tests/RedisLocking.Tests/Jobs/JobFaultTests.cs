@@ -137,6 +137,26 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
             .ShouldBe(JobOutcome.Completed);
 
     [Fact]
+    [NotOnGarnet]
+    public async Task Canceled_attempt_is_not_counted_when_Redis_reaches_its_memory_limit_during_the_run()
+    {
+        using var shutdown = new CancellationTokenSource();
+        var run = _locks.Job("report").RunOnceAsync(
+            Monday,
+            async (_, cancellationToken) =>
+            {
+                await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
+                await shutdown.CancelAsync();
+                cancellationToken.ThrowIfCancellationRequested();
+            },
+            shutdown.Token);
+
+        await Should.ThrowAsync<OperationCanceledException>(run.WithTestTimeout());
+
+        (await Server.CliAsync("HGET", "locks:{report}:job", "attempts")).Text.ShouldBe("0");
+    }
+
+    [Fact]
     public async Task Job_record_does_not_grow_with_the_number_of_runs_and_expires_after_400_days()
     {
         var job = _locks.Job("report");
