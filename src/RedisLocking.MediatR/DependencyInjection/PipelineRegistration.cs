@@ -40,10 +40,16 @@ internal sealed class PipelineRegistration(Type serviceType, Type outermostType)
         }
 
         // A behavior class for one specific request has the same service type as that request's guard, so a guard would make TryAdd skip the class.
-        ReferencedProjects.Load();
+        var projects = ReferencedProjects.Load();
         var types = LoadedTypes.GetLockCandidates().ToList();
         var implementedInterfaces = types.SelectMany(static type => type.GetInterfaces());
-        AddGuards(services, types.SelectMany(RegisteredRequest.GetBehaviorServiceTypes).Except(implementedInterfaces));
+        var behaviors = types.SelectMany(RegisteredRequest.GetBehaviorServiceTypes).Except(implementedInterfaces);
+        AddGuards(services, behaviors.Where(behavior => !WouldBlockOtherProject(behavior)));
+
+        // The class can also be in a project that doesn't reference this library. Existing applications rely on the guard of such a request in their
+        // early providers, so it's omitted only if it would change the result of a later call.
+        bool WouldBlockOtherProject(Type behavior) =>
+            projects.HasConditionalBehavior(behavior.GenericTypeArguments[0]) && !services.Any(service => service.ServiceType == behavior);
     }
 
     /// <summary>Removes all registrations that this class has added.</summary>

@@ -4,15 +4,29 @@ using System.Reflection.PortableExecutable;
 
 namespace RedisLocking.Requests;
 
-/// <summary>Loads the application's assemblies that might declare locked requests, because the runtime loads an assembly only on first use.</summary>
+/// <summary>Inspects the application's assemblies that use MediatR, including those that the runtime hasn't loaded yet.</summary>
 /// <remarks>
 /// The references are read from the files, so that no unrelated assembly is loaded. Assemblies in a single-file bundle aren't found.
 /// </remarks>
-internal static class ReferencedProjects
+internal sealed class ReferencedProjects
 {
-    private static readonly Lazy<Assembly[]> Assemblies = new(static () => [.. GetApplicationFiles().Select(LoadIfCandidate).OfType<Assembly>()]);
+    private static readonly Lazy<ReferencedProjects> Instance = new(static () => new ReferencedProjects());
 
-    public static void Load() => _ = Assemblies.Value;
+    private readonly HashSet<string> _requestsWithBehaviorClass = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _conditionallyRegisteredRequests = new(StringComparer.Ordinal);
+
+    private ReferencedProjects()
+    {
+        foreach (var path in GetApplicationFiles())
+            Inspect(path);
+    }
+
+    /// <summary>Inspects the assemblies once, and loads those that might declare locked requests.</summary>
+    public static ReferencedProjects Load() => Instance.Value;
+
+    /// <summary>Determines whether the request has a dedicated behavior class that might be registered with <c>TryAdd</c> or <c>Replace</c>.</summary>
+    public bool HasConditionalBehavior(Type request) =>
+        _requestsWithBehaviorClass.Contains(request.FullName!) && _conditionallyRegisteredRequests.Contains(request.FullName!);
 
     private static IEnumerable<string> GetApplicationFiles()
     {
@@ -20,23 +34,28 @@ internal static class ReferencedProjects
         return paths.Split(Path.PathSeparator).Where(static path => path.StartsWith(AppContext.BaseDirectory, StringComparison.OrdinalIgnoreCase));
     }
 
-    private static Assembly? LoadIfCandidate(string path)
+    private void Inspect(string path)
     {
         try
         {
             using var file = new PEReader(File.OpenRead(path));
             if (!file.HasMetadata)
-                return null;
+                return;
 
             var metadata = file.GetMetadataReader();
             var references = metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name)).ToList();
-            var isCandidate = references.Contains("RedisLocking.Abstractions") && references.Exists(static name => name is "MediatR" or "MediatR.Contracts");
-            return isCandidate ? Assembly.Load(metadata.GetAssemblyDefinition().GetAssemblyName()) : null;
+            if (!references.Exists(static name => name is "MediatR" or "MediatR.Contracts"))
+                return;
+            if (references.Contains("RedisLocking.Abstractions"))
+                Assembly.Load(metadata.GetAssemblyDefinition().GetAssemblyName());
+
+            var behaviors = new BehaviorMetadata(metadata);
+            _requestsWithBehaviorClass.UnionWith(behaviors.GetRequestsWithBehaviorClass());
+            _conditionallyRegisteredRequests.UnionWith(behaviors.GetConditionallyRegisteredRequests());
         }
         catch (Exception failure) when (failure is IOException or BadImageFormatException or UnauthorizedAccessException)
         {
             // The application can't load this file either, so it can't send its requests.
-            return null;
         }
     }
 }
