@@ -10,7 +10,7 @@ namespace RedisLocking.Analyzers.Readers;
 
 /// <summary>
 /// Reports RL0013 for a container that is built before <c>AddRedisLocks</c> has completed the MediatR pipeline, and for a call that finds the library's
-/// behavior instead of the application's.
+/// behavior instead of the application's. The diagnostic is only a suggestion if the conflict depends on code that the rule can't see.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
@@ -82,8 +82,13 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
             if (call.Syntax is not InvocationExpressionSyntax syntax || SourceNames.GetUnqualified(syntax.Expression) is not { } name)
                 return;
 
-            if (FindProblem(call, name) is { } problem)
-                context.ReportDiagnostic(Diagnostic.Create(Rules.BehaviorRegistration, name.Identifier.GetLocation(), call.TargetMethod.Name, problem));
+            if (FindProblem(call, name) is not { } problem)
+                return;
+
+            var severity = IsConflictVisible(call, name) ? DiagnosticSeverity.Warning : DiagnosticSeverity.Info;
+            var location = name.Identifier.GetLocation();
+            context.ReportDiagnostic(Diagnostic.Create(
+                Rules.BehaviorRegistration, location, severity, additionalLocations: null, properties: null, call.TargetMethod.Name, problem));
         }
 
         // A generic request and a request with a dedicated behavior class get no temporary behavior.
@@ -112,6 +117,15 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
                 "also wraps a temporary behavior of AddRedisLocks, so a request can conflict with its own lock; call AddRedisLocks after this call",
             _ => null,
         };
+
+        private bool IsConflictVisible(IInvocationOperation call, SyntaxNode name)
+        {
+            // An early provider is often used only to read the configuration.
+            if (call.TargetMethod.Name == "BuildServiceProvider" && !_setup.ResolvesSender(name))
+                return false;
+
+            return _setup.FollowsImmediateCall(name) || _setup.IsKnownToBeDeferredAt(name);
+        }
 
         private bool IsEarlyContainer(IInvocationOperation call, SyntaxNode name)
         {

@@ -27,8 +27,19 @@ internal sealed class SetupCalls(AnalyzedProject project)
         return isPartOfSolution && !project.HasTests && !project.Names.ContainsAny("AddRedisLocking", "AddMediatRLocking");
     }
 
+    /// <summary>Determines whether the node follows a deferred call in the same method, and no other code might have completed the pipeline.</summary>
+    public bool IsKnownToBeDeferredAt(SyntaxNode node)
+    {
+        var followsDeferredCall = GetCallsInSameMethod(node).Exists(call => Precedes(call, node) && IsDeferred(call) && !MightFollowOpenBehavior(call));
+        return followsDeferredCall && project.Names.ContainsAny("AddMediatR") && !FollowsCallToLibrary(node);
+    }
+
+    /// <summary>Determines whether the method that contains the node resolves MediatR's sender from a container.</summary>
+    public bool ResolvesSender(SyntaxNode node) => project.Names.Find("ISender", "IMediator")
+        .Any(name => GetMethod(name) == GetMethod(node) && SourceNames.GetQualified(name).Parent is TypeArgumentListSyntax or TypeOfExpressionSyntax);
+
     /// <summary>Determines whether the node follows a call that has no host builder, and therefore registers the behavior immediately.</summary>
-    public bool FollowsImmediateCall(SyntaxNode node) => GetCallsInSameMethod(node).Exists(call => MightPrecede(call, node) && LacksHostBuilder(call));
+    public bool FollowsImmediateCall(SyntaxNode node) => GetCallsInSameMethod(node).Exists(call => Precedes(call, node) && LacksHostBuilder(call));
 
     // Top-level statements form one method. A lambda or a local function belongs to the method that contains it.
     private static SyntaxNode GetMethod(SyntaxNode node) =>
@@ -45,6 +56,31 @@ internal sealed class SetupCalls(AnalyzedProject project)
             SourceNames.GetUnqualified(invocation.Expression)?.Identifier.ValueText == "ConfigureServices",
         _ => false,
     };
+
+    private bool Precedes(SyntaxNode call, SyntaxNode node) =>
+        call.FirstAncestorOrSelf<LocalFunctionStatementSyntax>() == node.FirstAncestorOrSelf<LocalFunctionStatementSyntax>()
+            ? call.SpanStart < node.SpanStart
+            : GetPositions(call).Any(first => GetPositions(node).Any(second => first < second));
+
+    // Code in a local function runs where the function is called.
+    private IEnumerable<int> GetPositions(SyntaxNode node) => node.FirstAncestorOrSelf<LocalFunctionStatementSyntax>() is { } function
+        ? project.Names.Find(function.Identifier.ValueText).Where(use => GetMethod(use) == GetMethod(node)).Select(use => use.SpanStart)
+        : [node.SpanStart];
+
+    private bool MightFollowOpenBehavior(SyntaxNode call)
+    {
+        var openInterfaces = project.Names.Find("IPipelineBehavior", "IStreamPipelineBehavior")
+            .Where(name => name is GenericNameSyntax { IsUnboundGenericName: true });
+        return project.Names.Find("AddOpenBehavior", "AddOpenBehaviors", "AddOpenStreamBehavior")
+            .Concat(openInterfaces)
+            .Any(added => GetMethod(added) != GetMethod(call) || Precedes(added, call));
+    }
+
+    // A method of another project, such as AddApplication, might call AddLocking or add an open generic behavior.
+    private bool FollowsCallToLibrary(SyntaxNode node) => GetMethod(node).DescendantNodes().OfType<InvocationExpressionSyntax>()
+        .Where(call => GetMethod(call) == GetMethod(node) && Precedes(call.ArgumentList, node))
+        .SelectMany(project.Names.Bind)
+        .Any(method => project.Libraries.Any(library => SymbolEqualityComparer.Default.Equals(library.Assembly, method.ContainingAssembly)));
 
     private List<SimpleNameSyntax> GetCallsInSameMethod(SyntaxNode node) => [.. Calls.Where(call => GetMethod(call) == GetMethod(node))];
 

@@ -20,6 +20,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>Gets the source of a referenced class library named <c>Library</c>, if any.</summary>
     public string? Library { get; init; }
 
+    /// <summary>Gets the source of a class library named <c>Contracts</c>, which both other projects reference, if any.</summary>
+    public string? Contracts { get; init; }
+
     /// <summary>Gets a package that the application doesn't reference.</summary>
     public string? OmittedPackage { get; init; }
 

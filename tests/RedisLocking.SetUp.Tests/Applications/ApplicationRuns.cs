@@ -33,9 +33,12 @@ internal static class ApplicationRuns
     /// <summary>Returns the IDs of the warnings that the RedisLocking analyzers report.</summary>
     public static async Task<string[]> GetWarningsAsync(this Application application)
     {
-        var diagnostics = await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync();
+        var diagnostics = await application.GetDiagnosticsAsync();
         return [.. diagnostics.Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning).Select(diagnostic => diagnostic.Id)];
     }
+
+    public static Task<ImmutableArray<Diagnostic>> GetDiagnosticsAsync(this Application application) =>
+        Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync();
 
     /// <summary>Runs the application and returns its output. The last line contains the result.</summary>
     public static async Task<string> RunAsync(this Application application)
@@ -44,7 +47,8 @@ internal static class ApplicationRuns
         try
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
-            CompileLibrary(application)?.Emit(Path.Combine(folder, "Library.dll")).Success.ShouldBeTrue();
+            foreach (var project in CompileProjects(application))
+                project.Emit(Path.Combine(folder, $"{project.AssemblyName}.dll")).Success.ShouldBeTrue();
             WriteRuntimeConfig(application, folder);
             var paths = GetLibraries(application).Select(library => library.FilePath!);
             foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
@@ -107,20 +111,28 @@ internal static class ApplicationRuns
     private static IEnumerable<PortableExecutableReference> GetLibraries(Application application) =>
         Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.OmittedPackage);
 
-    private static CSharpCompilation? CompileLibrary(Application application)
+    private static List<CSharpCompilation> CompileProjects(Application application)
     {
-        if (application.Library is not { } source)
-            return null;
+        List<CSharpCompilation> projects = [];
+        Add("Contracts", application.Contracts);
+        Add("Library", application.Library);
+        return projects;
 
-        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary);
-        return CSharpCompilation.Create("Library", [CSharpSyntaxTree.ParseText(source)], GetLibraries(application), options);
+        void Add(string name, string? source)
+        {
+            if (source is null)
+                return;
+
+            var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary);
+            var compilation = CSharpCompilation.Create(name, [CSharpSyntaxTree.ParseText(source)], GetLibraries(application), options);
+            projects.Add(compilation.AddReferences(projects.Select(project => project.ToMetadataReference())));
+        }
     }
 
     private static CSharpCompilation Compile(Application application)
     {
         var compilation = CSharpCompilation.Create(application.Name, [CSharpSyntaxTree.ParseText(application.Source)], GetLibraries(application));
-        if (CompileLibrary(application) is { } library)
-            compilation = compilation.AddReferences(library.ToMetadataReference());
+        compilation = compilation.AddReferences(CompileProjects(application).Select(project => project.ToMetadataReference()));
         compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
         return compilation;
     }

@@ -1,3 +1,5 @@
+using Microsoft.CodeAnalysis;
+
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Verifies that RL0013 reports programs that behave incorrectly, and that its advice corrects them.</summary>
@@ -9,6 +11,9 @@ public sealed class BehaviorRegistrationTests
     private const string BuildEarly = "early = services.BuildServiceProvider();";
     private const string TryAddOpen = "TryAddTransient(typeof(IPipelineBehavior<,>), typeof(Open<,>));";
     private const string Descriptor = "ServiceDescriptor.Transient<IPipelineBehavior<Pay, Unit>, Audit<Pay>>()";
+
+    // The local function delays the loading of the project until it's called.
+    private const string AddModule = "AddModule(); void AddModule() => Infrastructure.Add(services);";
 
     private const string Types = """
         [Locked("a")] public record Pay : IRequest;
@@ -85,7 +90,60 @@ public sealed class BehaviorRegistrationTests
     [InlineData(AddLocks + "services.TryAddTransient<IPipelineBehavior<string, Unit>, Audit<string>>();", 0)]
     [InlineData(AddLocks + "services.AddTransient<IPipelineBehavior<Pay, Unit>, Audit<Pay>>().TryAddTransient<Handler>();", 0)]
     public async Task RL0013_is_reported_only_if_the_call_conflicts_with_AddRedisLocks(string setup, int expectedCount) =>
-        (await CreateShop(setup).GetWarningsAsync()).ShouldBe(Enumerable.Repeat("RL0013", expectedCount));
+        (await CreateShop(AddMediatR + setup).GetWarningsAsync()).ShouldBe(Enumerable.Repeat("RL0013", expectedCount));
+
+    [Theory]
+    [InlineData(AddLocks + BuildEarly, "")]
+    [InlineData($"{AddMediatR} {AddModule} {AddLocks} {BuildEarly}", "")]
+    [InlineData($"{AddMediatR} services.{TryAddOpen} {AddLocks} {BuildEarly}", "")]
+    [InlineData($"{AddMediatR} Helper.Run(services); {AddLocks} {BuildEarly}", $"services.{TryAddOpen}")]
+    [InlineData($"{AddMediatR} Seed(); {AddLocks} void Seed() => {BuildEarly}", "")]
+    [InlineData($"{AddMediatR} Helper.Run(services); {AddLocks}", "services.BuildServiceProvider().GetService<ISender>();")]
+    [InlineData($"{AddMediatR} Helper.Run(services); {AddLocks}", $"services.TryAdd({Descriptor});")]
+    [InlineData($"{AddMediatR} Helper.Run(services);", "services.AddRedisLocks().BuildServiceProvider().GetService<IHostEnvironment>();")]
+    public async Task RL0013_is_a_suggestion_if_the_conflict_is_not_visible(string setup, string helper)
+    {
+        var shop = CreateShop(setup) with
+        {
+            Library = "public static class Infrastructure { public static void Add(object services) { } }",
+            Types = $"{Types} static class Helper {{ public static void Run(IServiceCollection services) {{ {helper} }} }}",
+        };
+
+        var diagnostic = (await shop.GetDiagnosticsAsync()).ShouldHaveSingleItem();
+
+        (diagnostic.Id, diagnostic.Severity).ShouldBe(("RL0013", DiagnosticSeverity.Info));
+    }
+
+    [Theory]
+    [InlineData("TryAddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>()", AddLocks + AddModule)]
+    [InlineData("TryAddScoped(typeof(IPipelineBehavior<Orders.Refund, Unit>), typeof(Check))", AddLocks + AddModule)]
+    [InlineData("TryAdd(ServiceDescriptor.Transient<IPipelineBehavior<Orders.Refund, Unit>, Check>())", AddLocks + AddModule)]
+    [InlineData("TryAddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>()", AddModule + AddLocks + BuildEarly)]
+    [InlineData("AddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>().TryAddScoped<Check>()", AddLocks + AddModule + BuildEarly)]
+    public async Task Behavior_from_a_project_without_the_library_runs_under_the_lock(string registration, string setup)
+    {
+        var shop = CreateShop(AddMediatR + setup, "Sales.Orders.Refund") with
+        {
+            Contracts = """namespace Sales; public class Orders { [RedisLocking.Locked("a")] public record Refund : MediatR.IRequest; }""",
+            Library = $$"""
+                using System.Threading; using System.Threading.Tasks; using MediatR; using Sales;
+                using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.DependencyInjection.Extensions;
+                public static class Infrastructure { public static void Add(IServiceCollection services) => services.{{registration}}; }
+                class Check : IPipelineBehavior<Orders.Refund, Unit>
+                {
+                    public Task<Unit> Handle(Orders.Refund request, RequestHandlerDelegate<Unit> next, CancellationToken ct)
+                    {
+                        System.Console.Write("checked ");
+                        return next(ct);
+                    }
+                }
+                """,
+            Types = "class Handler : IRequestHandler<Sales.Orders.Refund> { public Task Handle(Sales.Orders.Refund _, CancellationToken ct) => Work.Run(); }",
+        };
+
+        (await shop.RunAsync()).ShouldBe($"checked {ApplicationRuns.RanOnce}");
+        (await shop.GetWarningsAsync()).ShouldBeEmpty();
+    }
 
     [Theory]
     [InlineData("", "")]
