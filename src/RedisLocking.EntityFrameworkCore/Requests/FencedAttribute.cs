@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Requests;
@@ -44,10 +45,12 @@ namespace RedisLocking;
 /// </remarks>
 /// <typeparam name="TContext">The context type that the handler resolves from the container.</typeparam>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]
-public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
+public sealed class FencedAttribute<TContext> : Attribute, IFencedWork, IRequiresRegistration
     where TContext : DbContext
 {
     private static readonly string ContextName = typeof(TContext).Name;
+
+    void IRequiresRegistration.CheckRegistration(IServiceProvider services) => _ = FindRegistration(services);
 
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {

@@ -23,6 +23,9 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
 
     public IServiceCollection Services => services;
 
+    /// <summary>Gets a value indicating whether EF Core builds the context's options, which then include the fence.</summary>
+    public bool HasEFCoreOptions => services.FindOptionsDescriptor(contextType)?.HasEFCoreFactory() is true;
+
     public DbContext GetContext(IServiceProvider scope) => Resolve(scope, contextType);
 
     /// <summary>Determines whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>

@@ -13,11 +13,11 @@ internal static class RegisteredContexts
         .Where(type => type != typeof(DbContext) && !type.IsAbstract)
         .Distinct();
 
-    public static DatabaseIdentity FindDatabase(IServiceCollection services, IServiceProvider scope, Type contextType)
+    public static DatabaseIdentity FindDatabase(IServiceCollection services, IServiceProvider root, IServiceProvider scope, Type contextType)
     {
         try
         {
-            var options = TemporaryContexts.TryCreateOptions(services, scope, contextType)
+            var options = TemporaryContexts.TryCreateOptions(services, root, contextType)
                 ?? scope.GetService(typeof(DbContextOptions<>).MakeGenericType(contextType));
             return options is DbContextOptions found ? DatabaseIdentity.From(found) : DatabaseIdentity.Unknown;
         }

@@ -18,7 +18,7 @@ internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecyc
         return Task.CompletedTask;
     }
 
-    // Also covers a context that depends on a previous hosted service, and a host that doesn't call StartingAsync.
+    // Creates the contexts, which the previous hosted services have configured by now.
     public Task StartAsync(CancellationToken cancellationToken)
     {
         checks.CheckAutomaticFences();

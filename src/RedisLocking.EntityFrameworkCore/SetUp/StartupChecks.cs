@@ -22,19 +22,19 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
 {
     private readonly ILogger _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger(FencingLog.Category);
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
-    private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo> _validatedEarly = [];
     private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
     private readonly ConcurrentDictionary<FencingRegistration, bool> _usedByFencedHandlers = [];
 
     /// <summary>Gets the registrations with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, which fence requests without <c>[Fenced]</c>.</summary>
     private IEnumerable<FencingRegistration> AutomaticFences => registrations.Where(registration => registration.Options.GuardOwnTransactions);
 
-    /// <summary>Runs the checks of <see cref="CheckAutomaticFences"/> that can fail the startup. Skips a context that can't be created yet.</summary>
+    /// <summary>Validates the contexts whose options EF Core didn't register, because a worker could otherwise save through them without a fence.</summary>
+    /// <remarks>No other context is created, because it would cache settings that a hosted service might still change.</remarks>
     /// <exception cref="FencingSetUpException">A context can't be fenced.</exception>
     public void ValidateAutomaticFencesEarly()
     {
-        foreach (var registration in AutomaticFences.Where(registration => !registration.IsInTest(services)))
-            ValidateEarly(registration);
+        foreach (var registration in AutomaticFences.Where(registration => !registration.HasEFCoreOptions && !registration.IsInTest(services)))
+            _ = TryInScope<FencedContextInfo?>(scope => Validate(registration, registration.GetContext(scope)), fallback: null);
     }
 
     /// <summary>Checks the contexts that have <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</summary>
@@ -63,7 +63,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         // A handler can be checked before the hosted services have configured its context, so leave the inspection to CheckAutomaticFences if that runs.
         var isInTest = registration.IsInTest(services);
         var isInspectedByHost = !isInTest && registration.Options.GuardOwnTransactions && services.GetService<IHostEnvironment>() is not null;
-        var context = isInspectedByHost ? ValidateEarly(registration) : Inspect(registration);
+        var context = isInspectedByHost ? new FencedContextInfo(registration, registration.ContextType) : Inspect(registration);
         if (context is null)
             return;
 
@@ -129,13 +129,6 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         }
     }
 
-    // A failure to create the context is also cached, because it might be a slow timeout that every [Fenced] handler would repeat.
-    private FencedContextInfo ValidateEarly(FencingRegistration registration) => _validatedEarly.GetOrAdd(registration, _ =>
-    {
-        var withoutDetails = new FencedContextInfo(registration, registration.ContextType);
-        return TryWithTemporaryContext(registration, context => Validate(registration, context), fallback: withoutDetails);
-    });
-
     /// <exception cref="FencingSetUpException">The provider isn't supported, the options weren't applied, or the model has no valid fence tables.</exception>
     private static FencedContextInfo Validate(FencingRegistration registration, DbContext context)
     {
@@ -164,7 +157,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         // A singleton is the exception, because a worker might already be using it.
         var isSingleton = registration.Services.FindDescriptor(registration.ContextType) is { Lifetime: ServiceLifetime.Singleton };
         var needsRegisteredInstance = registration.Options.GuardOwnTransactions && !isSingleton;
-        using var temporary = needsRegisteredInstance ? null : TemporaryContexts.TryCreate(registration, scope);
+        using var temporary = needsRegisteredInstance ? null : TemporaryContexts.TryCreate(registration, services, scope);
         var context = temporary ?? registration.GetContext(scope);
         var info = Validate(registration, context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
@@ -185,7 +178,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
             if (isFenced || IsSuppressed(type))
                 continue;
 
-            var database = TryInScope(scope => RegisteredContexts.FindDatabase(fenced.Registration.Services, scope, type), DatabaseIdentity.Unknown);
+            var database = TryInScope(scope => RegisteredContexts.FindDatabase(fenced.Registration.Services, services, scope, type), DatabaseIdentity.Unknown);
             if (!database.MayBeSameAs(fenced.Database))
                 continue;
 
@@ -214,17 +207,6 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private bool IsSuppressed(Type context) => registrations.Any(registration => registration.Options.SuppressedContexts.Contains(context));
 
     private bool TryMarkReported(string finding, Type context) => _reported.TryAdd((finding, context), true);
-
-    private T TryWithTemporaryContext<T>(FencingRegistration registration, Func<DbContext, T> inspect, T fallback)
-    {
-        return TryInScope(InspectInScope, fallback);
-
-        T InspectInScope(IServiceProvider scope)
-        {
-            using var temporary = TemporaryContexts.TryCreate(registration, scope);
-            return inspect(temporary ?? registration.GetContext(scope));
-        }
-    }
 
     private T TryInScope<T>(Func<IServiceProvider, T> inspect, T fallback)
     {

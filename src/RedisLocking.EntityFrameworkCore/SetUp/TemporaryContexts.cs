@@ -6,31 +6,33 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>Creates contexts and options for the startup checks without storing them in the container.</summary>
 /// <remarks>
-/// The options of a pool or a factory are a singleton. If a check resolved them before the hosted services have started, they would permanently lack the
-/// settings that such a service provides, such as a connection string.
+/// The options of a pool or a factory are a singleton. If a check resolved them, they would permanently lack the settings that a later hosted service
+/// provides, such as a connection string. A copy must receive the same service provider as the original, because the model and the driver's data
+/// source are cached, and can retain it. For the same reason, no copy may be created before the hosted services start.
 /// </remarks>
 internal static class TemporaryContexts
 {
     /// <summary>Builds a copy of the singleton options that EF Core has registered. Returns null for any other registration.</summary>
-    public static object? TryCreateOptions(IServiceCollection services, IServiceProvider scope, Type contextType)
+    public static object? TryCreateOptions(IServiceCollection services, IServiceProvider root, Type contextType)
     {
-        var descriptor = services.FindDescriptor(typeof(DbContextOptions<>).MakeGenericType(contextType));
-        return descriptor is { Lifetime: ServiceLifetime.Singleton } && descriptor.HasEFCoreFactory() ? descriptor.ImplementationFactory!(scope) : null;
+        var descriptor = services.FindOptionsDescriptor(contextType);
+        return descriptor is { Lifetime: ServiceLifetime.Singleton } && descriptor.HasEFCoreFactory() ? descriptor.ImplementationFactory!(root) : null;
     }
 
     /// <summary>Creates a context with a copy of its singleton options. Returns null if the context must be resolved from the scope instead.</summary>
-    public static DbContext? TryCreate(FencingRegistration registration, IServiceProvider scope)
+    public static DbContext? TryCreate(FencingRegistration registration, IServiceProvider root, IServiceProvider scope)
     {
         // An application's factory method might initialize the context in a way that affects its model.
         var type = registration.ContextType;
         var descriptor = registration.Services.FindDescriptor(type);
         var isCreatedByConstructor = descriptor is not null && (descriptor.ImplementationType == type || descriptor.HasEFCoreFactory());
-        if (!isCreatedByConstructor || TryCreateOptions(registration.Services, scope, type) is not { } options)
+        if (!isCreatedByConstructor || TryCreateOptions(registration.Services, root, type) is not { } options)
             return null;
 
+        var isCreatedFromRoot = descriptor!.Lifetime == ServiceLifetime.Singleton || descriptor.HasEFCoreFactory();
         try
         {
-            return (DbContext)ActivatorUtilities.CreateInstance(scope, type, options);
+            return (DbContext)ActivatorUtilities.CreateInstance(isCreatedFromRoot ? root : scope, type, options);
         }
         catch (InvalidOperationException)
         {

@@ -8,6 +8,7 @@ using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Jobs;
+using RedisLocking.Lifetimes;
 using RedisLocking.Retries;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -85,12 +86,10 @@ public static class CronJobServiceCollectionExtensions
         var registration = registrations.LastOrDefault(service => service.ServiceType == job && !service.IsKeyedService);
         if (registration?.ImplementationType?.GetConstructors() is not [var constructor])
             return false;
-        if (services.GetService<IServiceProviderIsService>() is not { } container)
-            return false;
 
         return constructor.GetParameters()
             .Where(static parameter => !parameter.HasDefaultValue && !parameter.IsDefined(typeof(FromKeyedServicesAttribute), inherit: false))
-            .Any(parameter => !container.IsService(parameter.ParameterType));
+            .Any(parameter => services.IsMissing(parameter.ParameterType));
     }
 
     private static CronJobHost CreateHost(IServiceProvider services, LockName name, CronSchedule schedule, CronJobOptions options, ScopedJob work)

@@ -55,7 +55,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         base.Dispose();
     }
 
-    /// <summary>Runs the checks that don't depend on other hosted services, before any of them starts. <c>WebHost</c> skips this step.</summary>
+    /// <summary>Runs the checks that only read registrations, before any hosted service starts. <c>WebHost</c> skips this step.</summary>
     protected abstract Task CheckEarlyAsync();
 
     /// <summary>Validates the configuration, and throws if the application must fail to start.</summary>

@@ -1,4 +1,5 @@
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Lifetimes;
 
 namespace RedisLocking.Retries;
 
@@ -49,15 +50,10 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
     /// </summary>
     public void ValidateAtStartup() => ProviderCreation.RunIfReady(services, () => _ = Value, key);
 
-    /// <summary>Performs the same check before any hosted service starts, unless the provider can't be created that early.</summary>
+    /// <summary>Throws if the provider isn't registered. A registered provider isn't created, because a hosted service might still configure it.</summary>
     public void ValidateEarly()
     {
-        ProviderCreation.RunIfReady(services, Validate, key);
-
-        void Validate()
-        {
-            if (ProviderCreation.TryCreateEarly(services, key))
-                _ = Value;
-        }
+        if (services.IsMissing(typeof(ILockProvider), key))
+            ValidateAtStartup();
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Diagnostics;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
@@ -19,34 +20,41 @@ namespace RedisLocking.DependencyInjection;
 /// <param name="configuration">The configuration on which <c>AddLocking</c> was called, or null to skip the check of the post-processors.</param>
 internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : StartupCheck
 {
+    private readonly IServiceProviderIsService? _container = services.GetService<IServiceProviderIsService>();
+
     private ILogger? Logger => services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category);
+
+    // The policies and the contexts run the application's callbacks, which might depend on the previous hosted services.
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+        var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
+        var types = LoadedTypes.GetLockCandidates();
+        ThrowIfAny(types.Select(type => RegisteredRequest.FindValidationError(type, policies, IsRegistered, ValidateServices)));
+    }
 
     protected override void Check()
     {
-        var container = services.GetService<IServiceProviderIsService>();
-        var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.GetLockCandidates().ToList();
-        var errors = types
-            .Select(type => FindError(type, policies, IsRegistered))
-            .OfType<InvalidOperationException>()
-            .ToList();
-        if (container is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
-            WarnAboutPostProcessors(types, container);
+        if (_container is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
+            WarnAboutPostProcessors(types, _container);
 
-        if (errors.Count > 0)
-            throw Combine(errors);
-
+        ThrowIfAny(types.Select(FindRegistrationError));
         foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
             Logger?.InvalidInnerRequest(wrapper.Name);
-
-        // If the container can't be queried, assume that every handler is registered.
-        bool IsRegistered(Type handler) => container?.IsService(handler) ?? true;
     }
 
-    private void ValidateSetup(LockedMessage request)
+    // If the container can't be queried, assume that every handler is registered.
+    private bool IsRegistered(Type handler) => _container?.IsService(handler) ?? true;
+
+    private void ValidateServices(LockedMessage request)
     {
         request.ValidateHttpPlaceholders(services);
+        request.Fenced?.CheckSetUp(services);
+    }
 
+    private void ValidateRegistrations(LockedMessage request)
+    {
         // An invalid Inner is an error with AddRedisLocks, which is the recommended setup. Otherwise, Check logs it.
         if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
         {
@@ -60,26 +68,29 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         var capturesSenderScope = services.GetService<MissingBehaviors>()?.CapturesSenderScope(request.Type) is true;
         if (!capturesSenderScope)
             throw RegisteredRequest.CreateMissingScopeError(request.Type);
-        fenced.CheckSetUp(services);
+        fenced.CheckRegistration(services);
     }
 
-    private InvalidOperationException? FindError(Type type, LockPolicies policies, Func<Type, bool> isRegistered)
+    private InvalidOperationException? FindRegistrationError(Type type)
     {
-        var settingsError = RegisteredRequest.FindValidationError(type, policies, isRegistered, ValidateSetup);
+        var settingsError = RegisteredRequest.FindValidationError(type, policies: null, IsRegistered, ValidateRegistrations);
         if (settingsError is not null)
             return settingsError;
 
-        var message = RegisteredRequest.FindIneffectiveAttribute(type, isRegistered)?.FindError(services);
+        var message = RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)?.FindError(services);
         return message is null ? null : new InvalidOperationException(message);
     }
 
-    private static InvalidOperationException Combine(List<InvalidOperationException> errors)
+    private static void ThrowIfAny(IEnumerable<InvalidOperationException?> results)
     {
+        var errors = results.OfType<InvalidOperationException>().ToList();
+        if (errors.Count == 0)
+            return;
         if (errors.Count == 1)
-            return errors[0];
+            throw errors[0];
 
         var message = string.Join(Environment.NewLine, errors.Select(static error => error.Message));
-        return new InvalidOperationException(message, new AggregateException(errors));
+        throw new InvalidOperationException(message, new AggregateException(errors));
     }
 
     private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration)

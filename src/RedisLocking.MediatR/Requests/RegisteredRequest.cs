@@ -10,12 +10,12 @@ internal static class RegisteredRequest
 {
     /// <summary>Validates the lock settings of a request type.</summary>
     /// <param name="type">The type to validate.</param>
-    /// <param name="policies">The policies of the application.</param>
+    /// <param name="policies">The policies of the application, or null to skip the settings that depend on them.</param>
     /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
     /// <param name="validateSetup">A callback that throws if the application hasn't registered the services that the request needs.</param>
     /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
     public static InvalidOperationException? FindValidationError(
-        Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
+        Type type, LockPolicies? policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
         IsHandledUnderLock(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 
     /// <summary>
@@ -181,7 +181,7 @@ internal static class RegisteredRequest
             || definition == typeof(INotificationHandler<>);
     }
 
-    private static LockedMessageException? FindSettingsError(Type type, LockPolicies policies, Action<LockedMessage> validateSetup)
+    private static LockedMessageException? FindSettingsError(Type type, LockPolicies? policies, Action<LockedMessage> validateSetup)
     {
         try
         {

@@ -220,7 +220,7 @@ public static class RedisLockingServiceCollectionExtensions
             return new RedisLockProvider(multiplexer, options, time, loggers, meters);
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
-            ?? throw ProviderCreation.CreateMissingConnectionError(
+            ?? throw new InvalidOperationException(
                 $"RedisLocking has no Redis connection configured. Set {nameof(RedisLockOptions)}.{nameof(RedisLockOptions.ConnectionString)} or "
                 + $"{ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
         return new RedisLockProvider(options, time, loggers, meters);

@@ -7,10 +7,10 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 public sealed class StartupOrderTests(Databases databases) : HostedShopTest(databases)
 {
     [Theory]
-    [InlineData("own options")]
-    [InlineData("pool with an unsupported provider")]
-    [InlineData("not registered")]
-    public async Task Context_that_cannot_be_fenced_fails_startup_before_any_hosted_service_starts(string problem)
+    [InlineData("own options", true)]
+    [InlineData("pool with an unsupported provider", false)]
+    [InlineData("not registered", true)]
+    public async Task Context_that_cannot_be_fenced_fails_startup_early_unless_EF_Core_registered_its_options(string problem, bool failsEarly)
     {
         var hasStarted = false;
 
@@ -23,7 +23,7 @@ public sealed class StartupOrderTests(Databases databases) : HostedShopTest(data
                 services.AddDbContextPool<ShopDb>(options => options.UseInMemoryDatabase("shop").IgnoreManyProviders());
         }));
 
-        hasStarted.ShouldBeFalse();
+        hasStarted.ShouldBe(!failsEarly);
     }
 
     [Fact]
@@ -75,6 +75,18 @@ public sealed class StartupOrderTests(Databases databases) : HostedShopTest(data
             using var scope = root.CreateScope();
             scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreated();
         }
+    }
+
+    [Fact]
+    public async Task Hosted_service_after_AddFence_can_provide_the_connection_string_of_an_unfenced_pool()
+    {
+        var connectionString = "Data Source=default.db";
+
+        await StartHostAsync(services => AddFenced<ShopDb>(services)
+            .AddDbContextPool<StartupCheckTests.OtherTableDb>(options => options.UseSqlite(connectionString).IgnoreManyProviders())
+            .AddHostedService(_ => new StartupTask(() => connectionString = "Data Source=reports.db")));
+
+        Scope.GetRequiredService<StartupCheckTests.OtherTableDb>().Database.GetConnectionString().ShouldBe("Data Source=reports.db");
     }
 
     private sealed class StartupTask(Action run) : IHostedService

@@ -123,22 +123,31 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Startup_reports_every_invalid_fenced_request()
+    public async Task Startup_reports_every_fenced_request_with_an_invalid_declaration()
     {
-        _app.Handle<Unlocked, int>(_ => 0).Handle<Reader, int>(_ => 0).Handle<Proceeding, int>(_ => 0).Handle<Twice, int>(_ => 0);
+        _app.Handle<Unlocked, int>(_ => 0).Handle<Twice, int>(_ => 0);
         _app.Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>());
-        _app.Services.Configure<LockPolicies>(policies => policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
         _app.Services.AddTransient<IRequestHandler<OnHandle>, WrongHandler>();
-        _app.Services.RemoveAll<RecordedDatabase>();
 
         var errors = (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message;
 
         errors.ShouldContain("Unlocked: it is [Fenced], but has no lock");
-        errors.ShouldContain("Reader: it is [Fenced], but readers");
-        errors.ShouldContain("Proceeding: it is [Fenced], but with WhenUnavailable.Proceed");
         errors.ShouldContain("Twice: it has two different [Fenced]");
         errors.ShouldContain("Rows: it is [Fenced], but the reader of a stream");
         errors.ShouldContain("WrongHandler: [Fenced] is on a handler");
+    }
+
+    [Fact]
+    public async Task Startup_reports_every_fenced_request_with_an_invalid_policy_or_database()
+    {
+        _app.Handle<Reader, int>(_ => 0).Handle<Proceeding, int>(_ => 0);
+        _app.Services.Configure<LockPolicies>(policies => policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
+        _app.Services.RemoveAll<RecordedDatabase>();
+
+        var errors = (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message;
+
+        errors.ShouldContain("Reader: it is [Fenced], but readers");
+        errors.ShouldContain("Proceeding: it is [Fenced], but with WhenUnavailable.Proceed");
         errors.ShouldContain(".Fence: Register the database.");
     }
 

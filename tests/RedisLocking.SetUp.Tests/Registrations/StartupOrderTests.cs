@@ -14,10 +14,10 @@ public sealed class StartupOrderTests
 
     private static readonly Dictionary<string, Action<IServiceCollection>> InvalidSetups = new(StringComparer.Ordinal)
     {
-        ["ConnectionStrings:Redis is missing"] = services => services.AddRedisLocks(),
         ["has no effect on a service"] = services => services.AddRedisLocks().AddTestLocking().AddSingleton<LockedService>(),
         ["Unable to resolve service"] = services => services.AddTestLocking().AddCronJob<Report>("report", Yearly),
-        ["no Redis connection configured"] = services => services.AddRedisLocking().AddSingleton("title").AddCronJob<Report>("report", Yearly),
+        ["AddFence<FencedDb>"] = AddHandler<RecordedApplication.Order>,
+        ["AddFence<TContext>"] = AddHandler<RecordedApplication.Refund>,
         ["ILockProvider"] = services => services.AddSingleton("title").AddLeaderElectedService<Report>("report"),
     };
 
@@ -34,6 +34,19 @@ public sealed class StartupOrderTests
         (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain(error);
 
         _worker.HasStarted.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Missing_connection_string_fails_the_startup_after_the_previous_hosted_services(bool usesAddRedisLocks)
+    {
+        using var host = Build(services =>
+            _ = usesAddRedisLocks ? services.AddRedisLocks() : services.AddRedisLocking().AddSingleton("title").AddCronJob<Report>("report", Yearly));
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain("no Redis connection configured");
+
+        _worker.HasStarted.ShouldBeTrue();
     }
 
     [Fact]
@@ -68,6 +81,10 @@ public sealed class StartupOrderTests
 
         hadWorkerStarted.ShouldBe(true);
     }
+
+    private static void AddHandler<TRequest>(IServiceCollection services)
+        where TRequest : MediatR.IRequest =>
+        services.AddRedisLocks().AddTestLocking().AddTransient<MediatR.IRequestHandler<TRequest>>(_ => throw new NotSupportedException());
 
     private IHost Build(Action<IServiceCollection> configure) =>
         new HostBuilder().ConfigureServices(services => configure(services.AddSingleton<IHostedService>(_worker))).Build();

@@ -53,8 +53,10 @@ internal sealed record LockedMessage
     public IReadOnlyList<LockTemplate> Templates { get; }
 
     /// <summary>Returns the settings, or null if messages of this type have no lock.</summary>
+    /// <param name="type">The type of the message.</param>
+    /// <param name="policies">The application's policies, or null if they can't be read yet. The result is then only suitable for validation.</param>
     /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
-    public static LockedMessage? Find(Type type, LockPolicies policies)
+    public static LockedMessage? Find(Type type, LockPolicies? policies)
     {
         var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
         var computesName = type.IsAssignableTo(typeof(ILockedMessage));
@@ -173,14 +175,14 @@ internal sealed record LockedMessage
             throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} applies only to HTTP endpoints; remove it from [Locked]");
     }
 
-    private static LockedMessage Create(Type type, LockedAttribute attribute, LockPolicies policies)
+    private static LockedMessage Create(Type type, LockedAttribute attribute, LockPolicies? policies)
     {
         try
         {
-            var policy = policies.For(attribute);
+            var policy = policies?.For(attribute) ?? new LockPolicy();
             var fenced = GetValidatedFencingAttribute(type, policy);
             var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
-            var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = attribute.OptionalValues };
+            var rules = new ValueRules(policy.WhenValueIsMissing, policies is { AcceptAnyValue: true }) { OptionalValues = attribute.OptionalValues };
             rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
             return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
         }

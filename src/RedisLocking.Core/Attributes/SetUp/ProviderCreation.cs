@@ -10,8 +10,6 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// <param name="mayBlockOrFail">True if the provider needs the application's Redis client, or a connection string that is missing.</param>
 internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
 {
-    private const string MissingConnectionKey = "RedisLocking.MissingConnection";
-
     private readonly object? _key = key;
     private volatile bool _mayBlockOrFail = mayBlockOrFail;
 
@@ -24,27 +22,6 @@ internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
         var isSkipped = Find(services, key) is { } creation && (creation._mayBlockOrFail || BuildTime.IsGeneratingDocument);
         if (!isSkipped)
             step();
-    }
-
-    /// <summary>Creates the exception for a provider that has no connection settings.</summary>
-    public static InvalidOperationException CreateMissingConnectionError(string message) => new(message) { Data = { [MissingConnectionKey] = true } };
-
-    /// <summary>
-    /// Creates the provider, if one is registered, before any hosted service has started. Returns false if that fails, because the application's
-    /// factory might depend on a hosted service. The caller must then try again later.
-    /// </summary>
-    /// <exception cref="InvalidOperationException">The provider has no connection settings.</exception>
-    public static bool TryCreateEarly(IServiceProvider services, object? key)
-    {
-        try
-        {
-            _ = key is null ? services.GetService<ILockProvider>() : services.GetKeyedService<ILockProvider>(key);
-            return true;
-        }
-        catch (Exception failure) when (!failure.GetBaseException().Data.Contains(MissingConnectionKey))
-        {
-            return false;
-        }
     }
 
     /// <summary>Records that the factory has returned a client.</summary>

@@ -3,6 +3,9 @@ using Microsoft.Extensions.Hosting;
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>Provides a base class for checks that run before the web server and all other hosted services start.</summary>
+/// <remarks>
+/// Such a check only reads registrations. It must not create the application's services or options, because a hosted service might still configure them.
+/// </remarks>
 internal abstract class StartupCheck : IHostedLifecycleService
 {
     private bool _hasPassed;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>Provides an extension method that determines which database a <c>[Fenced]</c> attribute refers to.</summary>
+/// <summary>Provides extension methods that determine which database a <c>[Fenced]</c> attribute refers to.</summary>
 internal static class FencedWorkExtensions
 {
     /// <summary>
@@ -16,5 +16,15 @@ internal static class FencedWorkExtensions
 
         var registered = services.GetService<IEnumerable<IFencedWork>>()?.ToArray();
         return registered is [var single] ? single : work;
+    }
+
+    /// <summary>Throws if the attribute doesn't refer to exactly one registered fence. No context is created.</summary>
+    public static void CheckRegistration(this IFencedWork work, IServiceProvider services)
+    {
+        var resolved = work.Resolve(services);
+        if (resolved is FencedAttribute)
+            resolved.CheckSetUp(services); // Throws, because no context or multiple contexts are fenced.
+        else if (resolved is IRequiresRegistration fence)
+            fence.CheckRegistration(services);
     }
 }
