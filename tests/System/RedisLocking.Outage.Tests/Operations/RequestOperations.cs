@@ -19,8 +19,8 @@ internal static class RequestOperations
     {
         await PostAsync(trial, path, kind);
 
-        // If the duplicate arrives before the first request has released its key, it reads the stored response without waiting through an outage.
-        await PostAsync(trial, path, StepKind.Immediate);
+        // The duplicate can receive 503 if the outage starts after it has acquired the key, but before it has read the stored response.
+        await PostAsync(trial, path, StepKind.Retried);
     }
 
     private static async Task PostAsync(Trial trial, string path, StepKind kind) =>

@@ -9,6 +9,9 @@ internal enum StepKind
     /// <summary>The step may fail during an outage, unless it has started the application's work.</summary>
     Immediate,
 
+    /// <summary>The step may fail like an <see cref="Immediate"/> step, but one retry after the outage must return the expected result.</summary>
+    Retried,
+
     /// <summary>The step may also fail if Redis has run it and the reply is lost, because it's then unknown whether the lock was still held.</summary>
     Release,
 

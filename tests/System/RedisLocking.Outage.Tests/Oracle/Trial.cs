@@ -87,6 +87,9 @@ internal sealed class Trial : IAsyncDisposable
         }
         catch (Exception failure) when (IsUnavailable(failure) && MayFail(kind) && Transcript.WorkCount == workCount)
         {
+            if (kind is StepKind.Retried)
+                return await StepAsync(name, StepKind.Guaranteed, step, describe);
+
             _allowedFailure = failure;
             throw;
         }
@@ -131,7 +134,7 @@ internal sealed class Trial : IAsyncDisposable
 
     private bool MayFail(StepKind kind) => kind switch
     {
-        StepKind.Immediate => IsOutage,
+        StepKind.Immediate or StepKind.Retried => IsOutage,
         StepKind.Release => IsOutage || _plan?.Fault is Fault.ResetAfter,
         StepKind.ForcedRelease => _plan is not null,
         _ => false,
