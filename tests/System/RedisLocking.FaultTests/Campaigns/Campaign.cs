@@ -102,7 +102,7 @@ internal sealed class Campaign
 
         var target = await InjectWithRetriesAsync(fault, seed);
         var ended = Clock.Now;
-        _faults.Add(new Fault(started, target, fault.Name, ended) { StallsProcess = fault.StallsProcess });
+        _faults.Add(new Fault(started, target, fault.Name, ended) { StallsProcess = fault.StallsProcess, IsFailover = fault.IsFailover });
         var isCoveredByHoldOff = fault.LosesData && _environment.Servers.HasRestartHoldOff;
         if (fault.OverlapReason is { } reason && !isCoveredByHoldOff)
         {

@@ -147,5 +147,8 @@ internal sealed record Fault(TimeSpan At, string Process, string Name, TimeSpan 
     /// <summary>Gets a value indicating whether <c>Process</c> is stalled for the duration of the fault, for example by SIGSTOP.</summary>
     public bool StallsProcess { get; init; }
 
+    /// <summary>Gets a value indicating whether the fault replaces a primary, which has no replica until the previous primary has rejoined.</summary>
+    public bool IsFailover { get; init; }
+
     protected override string Description => FormattableString.Invariant($"fault {Name}, until {Until.TotalMilliseconds:0.000} ms");
 }

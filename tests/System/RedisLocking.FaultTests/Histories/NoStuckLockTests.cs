@@ -49,6 +49,24 @@ public sealed class NoStuckLockTests
     public void Rejections_with_a_holder_in_between_are_not_a_violation() =>
         CreateRejections(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
 
+    [Fact]
+    public void Rejections_during_consecutive_failovers_are_not_a_violation() =>
+        CreateRejections(apart: 60_000).Then(CreateFailover(1_000, 20_000)).Then(CreateFailover(21_500, 40_000)).Check().IsClean.ShouldBeTrue();
+
+    [Theory]
+    [InlineData(-90_000, -1_000)]
+    [InlineData(-90_000, 29_000)]
+    [InlineData(15_000, 44_000)]
+    [InlineData(31_000, 150_000)]
+    public void Lock_that_is_stuck_beyond_the_tolerance_outside_a_failover_is_a_violation(int from, int until) =>
+        CreateRejections(apart: 60_000).Then(CreateFailover(from, until)).SingleViolation().Check.ShouldBe("no lock is stuck");
+
+    [Fact]
+    public void Fault_other_than_a_failover_does_not_excuse_a_stuck_lock() =>
+        CreateRejections(apart: 31_000).Then(new Fault(Ms(0), "redis", "latency", Ms(31_000))).SingleViolation().Check.ShouldBe("no lock is stuck");
+
+    private static Fault CreateFailover(int from, int until) => new(Ms(from), "redis", "failover", Ms(until)) { IsFailover = true };
+
     private static HistoryBuilder CreateProbe() =>
         new HistoryBuilder().Then(new Requested(Ms(0), "a", AttemptId: 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 

@@ -15,6 +15,9 @@ internal abstract class CampaignFault
     /// <summary>Gets a value indicating whether the overlap is caused by data loss, which a restart hold-off protects against.</summary>
     public virtual bool LosesData => false;
 
+    /// <summary>Gets a value indicating whether the fault replaces a primary, which has no replica until the previous primary has rejoined.</summary>
+    public virtual bool IsFailover => false;
+
     /// <summary>Gets a value indicating whether the affected process is stalled during the fault.</summary>
     public virtual bool StallsProcess => false;
 

@@ -7,6 +7,8 @@ internal sealed class SentinelFailover(RedisWithSentinels redis) : CampaignFault
 {
     public override string Name => "failover by Sentinels";
 
+    public override bool IsFailover => true;
+
     public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
@@ -23,6 +25,8 @@ internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFau
 {
     public override string Name => "switch-over by a Sentinel";
 
+    public override bool IsFailover => true;
+
     public override string OverlapReason => "the primary gives way, and a grant that no replica has is lost with it";
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
@@ -38,6 +42,8 @@ internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFau
 internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "failover in the Cluster";
+
+    public override bool IsFailover => true;
 
     public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
@@ -60,6 +66,8 @@ internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
 internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "takeover in the Cluster";
+
+    public override bool IsFailover => true;
 
     public override string OverlapReason => "the primary dies, and a grant that no replica has is lost with it";
 
@@ -87,6 +95,8 @@ internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
 internal sealed class ClusterSwitchOver(RedisCluster cluster) : CampaignFault
 {
     public override string Name => "switch-over in the Cluster";
+
+    public override bool IsFailover => true;
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {

@@ -26,18 +26,35 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
                 yield return Violation.Create(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
         }
 
+        var failovers = history.Events.OfType<Fault>().Where(fault => fault.IsFailover).ToList();
         foreach (var attempts in attemptsByLock)
         {
             // No other process uses a probe lock, so its only attempt must not find it held.
             if (attempts.ToList() is [[Requested { IsProbe: true }, Rejected] onlyAttempt])
                 yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", onlyAttempt);
-            else if (FindProlongedRejection(attempts) is { } excerpt)
+            else if (FindProlongedRejection(attempts, failovers) is { } excerpt)
                 yield return Violation.Create(this, history, $"{attempts.Key} was busy for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
         }
     }
 
+    // While a primary has no replica, ReplicaAcks releases each lock that Redis grants, so other callers see conflicts without a holder.
+    // The campaign injects one fault at a time, so failovers don't overlap.
+    private static TimeSpan GetTimeOutsideFailovers(TimeSpan from, TimeSpan until, List<Fault> failovers)
+    {
+        var duration = until - from;
+        foreach (var failover in failovers)
+        {
+            var overlapStart = failover.At > from ? failover.At : from;
+            var overlapEnd = failover.Until < until ? failover.Until : until;
+            if (overlapEnd > overlapStart)
+                duration -= overlapEnd - overlapStart;
+        }
+
+        return duration;
+    }
+
     // Detects a process that keeps renewing a lock entry without a lease, which makes the lock outlive any TTL.
-    private HistoryEvent[]? FindProlongedRejection(IEnumerable<IReadOnlyList<HistoryEvent>> attempts)
+    private HistoryEvent[]? FindProlongedRejection(IEnumerable<IReadOnlyList<HistoryEvent>> attempts, List<Fault> failovers)
     {
         var events = attempts
             .SelectMany(attempt => attempt.Select(historyEvent => (Event: historyEvent, Attempt: attempt)))
@@ -52,7 +69,7 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
             else if (historyEvent is Rejected)
             {
                 firstRejected ??= attempt;
-                if (attempt[0].At - firstRejected[^1].At > tolerance)
+                if (GetTimeOutsideFailovers(firstRejected[^1].At, attempt[0].At, failovers) > tolerance)
                     return [.. firstRejected, .. attempt];
             }
         }
