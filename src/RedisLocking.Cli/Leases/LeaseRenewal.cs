@@ -25,6 +25,9 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
         TimedOut,
     }
 
+    /// <summary>Gets the function that randomizes a retry delay. Tests replace it to control when retries occur.</summary>
+    public Func<TimeSpan, TimeSpan> Jitter { get; init; } = Backoff.Jitter;
+
     /// <summary>Gets the time since the TTL was last set, by the monotonic clock or the wall clock, whichever has advanced further.</summary>
     public TimeSpan Elapsed => Durations.Max(clock.GetElapsedTime(_ttlStart.Timestamp), clock.GetUtcNow() - _ttlStart.WallClock);
 
@@ -55,7 +58,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
             catch (Exception exception) when (exception is LockUnavailableException or CommandException)
             {
                 reason = exception.Message;
-                nextRenewalAt = Elapsed + times.RetryDelay;
+                nextRenewalAt = Elapsed + Jitter(times.RetryDelay);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Values;
 using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Cli.Redis;
@@ -39,7 +40,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             catch (LockUnavailableException) when (!isFirst && HasTimeLeft())
             {
                 // Redis responded when the wait started, so this is a restart or a failover.
-                await Task.Delay(RetryDelay, clock, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Backoff.Jitter(RetryDelay), clock, cancellationToken).ConfigureAwait(false);
                 if (!HasTimeLeft())
                     throw;
             }

@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Processes;
+using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Running;
 
@@ -64,7 +65,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
                 if (!hasReported)
                     report.WriteNote($"{failure.Message} Retrying.");
                 hasReported = true;
-                await Task.Delay(RetryDelay, clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff.Jitter(RetryDelay), clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 

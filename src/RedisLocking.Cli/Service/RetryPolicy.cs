@@ -12,13 +12,12 @@ internal sealed class TransientResponseException(TimeSpan? retryAfter) : Excepti
 /// <summary>Retries a request after the transient failures that a deployment or a Redis restart causes.</summary>
 internal static class RetryPolicy
 {
-    private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(1);
 
     // A proxy can request a delay of minutes, although the service recovers within seconds.
     private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Sends a request, and retries it with exponential backoff.</summary>
+    /// <summary>Sends a request, and retries it with exponential backoff and jitter.</summary>
     /// <param name="send">Sends the request, which must be idempotent.</param>
     /// <param name="shouldRetry">Decides whether to retry, based on the exception and the duration of the outage including the next delay.</param>
     /// <param name="clock">The clock.</param>
@@ -27,7 +26,8 @@ internal static class RetryPolicy
         Func<Task<T>> send, Func<LockUnavailableException, TimeSpan, bool> shouldRetry, TimeProvider clock, CancellationToken cancellationToken)
     {
         var outage = TimeSpan.Zero;
-        for (var backoff = InitialDelay; ; backoff = Durations.Min(2 * backoff, MaxBackoff))
+        var backoff = new Backoff(MaxBackoff);
+        while (true)
         {
             var sentAt = clock.GetTimestamp();
             try
@@ -37,7 +37,7 @@ internal static class RetryPolicy
             catch (LockUnavailableException failure) when (IsTransient(failure))
             {
                 var retryAfter = (failure.InnerException as TransientResponseException)?.RetryAfter;
-                var delay = Durations.Clamp(retryAfter ?? backoff, backoff, MaxRetryAfter);
+                var delay = backoff.NextDelay(Durations.Min(retryAfter ?? TimeSpan.Zero, MaxRetryAfter));
                 outage += delay;
 
                 // The duration of a request counts toward the outage only if it timed out. Otherwise, it might have spent that time waiting for the lock.

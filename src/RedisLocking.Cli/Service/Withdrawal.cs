@@ -11,7 +11,7 @@ namespace RedisLocking.Cli.Service;
 /// </summary>
 internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
 
     // The timeout for resending the original request. If the service has just removed the request's idempotency record, the resent request waits for
     // the lock again.
@@ -20,10 +20,11 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
     public async Task WithdrawAsync(AcquireRequest request)
     {
         using var deadline = new CancellationTokenSource(timeout, clock);
+        var backoff = new Backoff(MaxRetryDelay);
         try
         {
             while (!await TryWithdrawAsync(request, deadline.Token).ConfigureAwait(false))
-                await Task.Delay(RetryDelay, clock, deadline.Token).ConfigureAwait(false);
+                await Task.Delay(backoff.NextDelay(), clock, deadline.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is LockUnavailableException or CommandException or OperationCanceledException)
         {

@@ -127,7 +127,7 @@ public sealed class LeaseRenewalTests
     }
 
     private LeaseRenewal CreateRenewal(ScriptedBackend backend) =>
-        new(backend, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
+        new(backend, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time) { Jitter = delay => delay };
 
     private async Task AdvanceAsync(double seconds, Func<bool> until)
     {

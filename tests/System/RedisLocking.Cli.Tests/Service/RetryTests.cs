@@ -52,7 +52,7 @@ public sealed class RetryTests
     [Fact]
     public async Task Waiter_reports_its_retries_only_once()
     {
-        await using var service = new ScriptedService(request => request.Number > 6 ? Acquired : Unavailable);
+        await using var service = new ScriptedService(request => request.Number > 8 ? Acquired : Unavailable);
 
         (await AcquireAsync(service, InfiniteWaitRequest, timeoutSeconds: 2)).ShouldNotBeNull();
 
