@@ -12,6 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
 from ._answer import Answer
+from ._backoff import Backoff
 from ._errors import LockConflictError, LockError, LockUnavailableError, LockUsageError, TransientError, log
 from ._lease import Grant
 from ._service import Service
@@ -22,7 +23,9 @@ from ._threads import Stop, sleep
 _SHORT_WAIT = 1.0
 
 # The service takes a waiter out of the queue a moment after its connection has closed.
-_WITHDRAWAL_PAUSE = 0.1
+_MAX_WITHDRAWAL_DELAY = 0.5
+
+_MAX_RETRY_DELAY = 2.0
 
 # A request that is repeated only to find its grant waits anew if its record has just been removed.
 _LONGEST_REPETITION = 1.0
@@ -66,18 +69,21 @@ class Acquisition:
     def withdraw(self, patience: float) -> None:
         """Frees what the open requests were granted. What stays unknown ends by its TTL."""
         deadline = time.monotonic() + patience
+        backoff = Backoff(_MAX_WITHDRAWAL_DELAY)
         while True:
             for request in list(self._open):
                 self._give_back(request, deadline - time.monotonic())
             if not self._open or time.monotonic() >= deadline:
                 return
-            time.sleep(_WITHDRAWAL_PAUSE)
+            time.sleep(max(min(backoff.next_delay(), deadline - time.monotonic()), 0))
 
     def _repeat(self) -> Grant:
         name = self._terms.name
         has_warned = False
+        backoff = Backoff(_MAX_RETRY_DELAY)
         while True:
             failure: LockError
+            started_at = time.monotonic()
             try:
                 if grant := self._attempt():
                     return grant
@@ -85,9 +91,12 @@ class Acquisition:
                 if self._left() <= 0 and not self._open:
                     raise failure
                 pause = self._pause_after_conflict()
+                backoff.reset()
             except TransientError as transient:
                 failure = LockUnavailableError(f"Lock {name!r} is unavailable: {transient}.")
-                pause = transient.pause
+                # The backoff includes the duration of the attempt, and never extends past the wait.
+                remaining_backoff = started_at + backoff.next_delay() - time.monotonic()
+                pause = max(transient.pause, min(remaining_backoff, self._left()))
                 if not has_warned and pause < self._left():
                     log.warning("Still waiting for lock %r: %s", name, transient)
                     has_warned = True

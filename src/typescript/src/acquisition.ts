@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Answer } from "./answer.js";
+import { Backoff } from "./backoff.js";
 import { isFailedRequest, LockConflictError, LockUnavailableError, LockUsageError, TransientError, warn } from "./errors.js";
 import type { Grant, Service } from "./service.js";
 import { sleep } from "./sleep.js";
@@ -9,7 +10,9 @@ import type { Terms } from "./terms.js";
 const shortWaitMs = 1000;
 
 /** The service takes a waiter out of the queue a moment after its connection has closed. */
-const withdrawalPauseMs = 100;
+const maxWithdrawalDelayMs = 500;
+
+const maxRetryDelayMs = 2000;
 
 /** A request that is repeated only to find its grant waits anew if its record has just been removed. */
 const longestRepetitionMs = 1000;
@@ -70,18 +73,23 @@ export class Acquisition {
   async #repeat(): Promise<Grant> {
     const { label } = this.terms;
     let hasWarned = false;
+    const backoff = new Backoff(maxRetryDelayMs);
     while (true) {
       let failure: Error, pauseMs: number;
+      const startedAt = performance.now();
       try {
         const grant = await this.#attempt();
         if (grant) return grant;
         failure = new LockConflictError(`Lock ${label} is held by another caller.`);
         if (this.#leftMs <= 0 && this.#open.size === 0) throw failure;
         pauseMs = this.#pauseAfterConflict();
+        backoff.reset();
       } catch (error) {
         if (!(error instanceof TransientError)) throw error;
         failure = new LockUnavailableError(`Lock ${label} is unavailable: ${error.message}.`);
-        pauseMs = error.pauseMs;
+        // The backoff includes the duration of the attempt, and never extends past the wait.
+        const remainingBackoffMs = startedAt + backoff.nextDelayMs() - performance.now();
+        pauseMs = Math.max(error.pauseMs, Math.min(remainingBackoffMs, this.#leftMs));
         if (!hasWarned && pauseMs < this.#leftMs) {
           warn(`Still waiting for lock ${label}: ${error.message}`);
           hasWarned = true;
@@ -199,10 +207,11 @@ export class Acquisition {
   /** Frees what the open requests were granted. What stays unknown ends by its TTL. */
   async #withdraw(patienceMs: number): Promise<void> {
     const deadline = performance.now() + patienceMs;
+    const backoff = new Backoff(maxWithdrawalDelayMs);
     while (true) {
       for (const request of this.#open) await this.#giveBack(request, deadline - performance.now());
       if (this.#open.size === 0 || performance.now() >= deadline) return;
-      await sleep(withdrawalPauseMs);
+      await sleep(Math.max(Math.min(backoff.nextDelayMs(), deadline - performance.now()), 0));
     }
   }
 

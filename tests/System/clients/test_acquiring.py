@@ -47,6 +47,16 @@ def test_refusals_are_repeated_with_one_key_after_the_pause_that_they_name(hold:
     assert all(later.arrived - earlier.arrived >= 0.99 for earlier, later in pairwise(requests))
 
 
+def test_retries_back_off_during_an_outage(hold: Hold, proxy: Proxy) -> None:
+    proxy.spoil("POST", *[answer(503)] * 8)
+
+    assert hold(wait=120).run() == Outcome.DONE
+
+    # Each of the last three delays is at least 0.5 s. A slow machine only makes them longer.
+    requests = proxy.seen("POST")
+    assert requests[8].arrived - requests[5].arrived >= 1.45
+
+
 def test_a_wait_that_was_cut_ends_as_a_conflict(hold: Hold, proxy: Proxy, service: Service, name: str) -> None:
     service.take(name)
     proxy.spoil("POST", lose_answer)
