@@ -16,6 +16,10 @@ internal static class ArgumentRedactor
         foreach (var argument in FindSensitiveArguments(parsed).OrderByDescending(argument => argument.Length))
             redacted = redacted.Replace($"'{argument}'", $"'{GetOptionPrefix(argument)}{Mask}'", StringComparison.Ordinal);
 
+        // A value can directly follow a short option, as in -aPASSWORD.
+        foreach (var argument in parsed.Tokens.Select(token => token.Value).Where(IsShortOptionWithValue))
+            redacted = redacted.Replace($"'{argument}'", $"'{argument[..2]}{Mask}'", StringComparison.Ordinal);
+
         return redacted == message
             ? message
             : $"{redacted} The value isn't shown because it might contain a password. To specify a connection string, write it in quotes after --redis.";
@@ -41,6 +45,8 @@ internal static class ArgumentRedactor
         var name = argument.Split('=')[0];
         return IsLongOption(name) && name != argument ? $"{name}=" : "";
     }
+
+    private static bool IsShortOptionWithValue(string argument) => argument is ['-', var letter, _, ..] && char.IsAsciiLetter(letter);
 
     private static bool IsLongOption(string argument) =>
         argument.StartsWith("--", StringComparison.Ordinal) && argument.All(character => char.IsAsciiLetter(character) || character == '-');
