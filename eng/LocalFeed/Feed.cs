@@ -24,10 +24,22 @@ internal static class Feed
 
         IncludePackagesInGit(folder);
         configuration.Save();
+        if (!configuration.HadMapping)
+            ReportUsableSources(configuration, output);
         WarnAboutNestedFiles(configuration, output);
 
         var versions = string.Join(", ", packages.Select(package => package.Version).Distinct());
         output.WriteLine($"RedisLocking {versions} is in '{folder}'. Commit that folder and {configuration.FileName} with your code.");
+        output.WriteLine($"In a Dockerfile, add 'COPY {configuration.FileName} .' and 'COPY local-feed/ local-feed/' before 'dotnet restore'.");
+    }
+
+    private static void ReportUsableSources(FeedConfiguration configuration, TextWriter output)
+    {
+        var names = string.Join(", ", configuration.ExistingSourceNames.Select(name => $"'{name}'").DefaultIfEmpty("none"));
+        output.WriteLine($"Package source mapping is now enabled. Sources that remain usable for other packages: {names}.");
+        output.WriteLine(
+            "NuGet ignores all other sources, including those in a project's RestoreSources or RestoreAdditionalProjectSources. " +
+            $"To use one, list it under both <packageSources> and <packageSourceMapping> in {configuration.FileName}.");
     }
 
     private static void ThrowIfVersionIsInUse(string folder, IReadOnlyList<Package> packages)

@@ -3,7 +3,7 @@ using NuGet.Configuration;
 
 namespace RedisLocking.LocalFeed;
 
-/// <summary>Makes the local feed the only source of the RedisLocking packages, and keeps the sources of all other packages.</summary>
+/// <summary>Makes the local feed the only source of the RedisLocking packages, and keeps the configured sources of all other packages.</summary>
 internal sealed class FeedConfiguration
 {
     private const string FeedName = "local-feed";
@@ -34,6 +34,12 @@ internal sealed class FeedConfiguration
     public string CacheFolder { get; }
 
     public string FileName => Path.GetFileName(_file.FullPath);
+
+    /// <summary>Gets a value indicating whether package source mapping was enabled before the feed was added.</summary>
+    public bool HadMapping => _mappings.Count > 0;
+
+    /// <summary>Gets the names of the enabled sources that existed before the feed was added.</summary>
+    public IEnumerable<string> ExistingSourceNames => _sources.Where(source => source.IsEnabled).Select(source => source.Name);
 
     /// <summary>Adds the feed and its mapping in memory. <see cref="Save"/> writes them.</summary>
     public void AddFeed(IReadOnlyList<string> packageIds)
@@ -110,7 +116,7 @@ internal sealed class FeedConfiguration
 
     private void MapExistingSources()
     {
-        if (_mappings.Count > 0)
+        if (HadMapping)
         {
             // Inherited mappings are repeated, because other machines might not have them.
             foreach (var mapping in _mappings)

@@ -136,6 +136,28 @@ public sealed class LocalFeedTests : IDisposable
         Install().ShouldContain($"Warning: '{nested}' wasn't changed");
     }
 
+    [Fact]
+    public void Usable_sources_are_reported_only_when_the_installer_enables_mapping()
+    {
+        File.WriteAllText(Path.Combine(_application, "nuget.config"),
+            """
+            <configuration>
+              <packageSources><add key='company' value='company' /><add key='off' value='off' /></packageSources>
+              <disabledPackageSources><add key='off' value='true' /></disabledPackageSources>
+            </configuration>
+            """);
+
+        var output = Install();
+
+        output.ShouldContain("usable for other packages: 'company', 'public'.");
+        output.ShouldContain("RestoreAdditionalProjectSources");
+        Install().ShouldNotContain("usable");
+    }
+
+    [Fact]
+    public void Installer_prints_the_Dockerfile_instructions_for_the_feed() =>
+        Install().ShouldContain("'COPY nuget.config .' and 'COPY local-feed/ local-feed/'");
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static string Map(params (string Key, string Pattern)[] entries)
