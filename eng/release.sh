@@ -147,7 +147,8 @@ build_native_tool() {
   version=$(dotnet msbuild src/RedisLocking.Cli -getProperty:Version)
   runtime=$(dotnet msbuild src/RedisLocking.Cli -getProperty:NETCoreSdkPortableRuntimeIdentifier)
   eng/build-redislock.sh . >"$work/native.log" || fail "$(cat "$work/native.log")"
-  tar --create --gzip --owner 0 --group 0 --file "$files/redislock-$version-$runtime.tar.gz" redislock LICENSE
+  cp artifacts/redislock-build/published/THIRD-PARTY-NOTICES.txt .
+  tar --create --gzip --owner 0 --group 0 --file "$files/redislock-$version-$runtime.tar.gz" redislock LICENSE THIRD-PARTY-NOTICES.txt
 }
 
 parse_arguments "$@"

@@ -96,6 +96,7 @@ public sealed class PackageTests(PackedClone clone)
         var files = GetFiles(archive);
 
         files.ShouldContain("tools/net10.0/any/DotnetToolSettings.xml");
+        files.ShouldContain("tools/net10.0/any/THIRD-PARTY-NOTICES.txt");
         foreach (var assembly in project.GetReferencedProjects().Concat(project.GetReferencedPackages()).Append(project.Assembly))
             files.ShouldContain($"tools/net10.0/any/{assembly}.dll");
         files.ShouldNotContain(file => file.EndsWith(".pdb", StringComparison.Ordinal));
