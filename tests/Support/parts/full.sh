@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tests/run.sh full [STAGE]...
 #
-# Runs what CI runs, and the suites that a change rarely affects. The nightly workflow runs this command, and a release requires it.
+# Runs what CI runs, and the suites that a change rarely affects. The nightly workflows run all stages, and a release requires all except pods.
 #
 # STAGE ci          "tests/run.sh ci"
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis

@@ -45,6 +45,8 @@ install_as_root() {
     case $package in
       # Ubuntu lacks this package, which must not fail the others.
       chromium-headless-shell) apt_install "$package" ;;
+      # It conflicts with an installed MySQL server, which apt-get must not remove.
+      mariadb-server-core) apt_install --no-remove "$package" || advice+=("If MySQL's packages conflict with MariaDB, add another mariadbd to the PATH.") ;;
       # They recommend a graphical front end, and changes of the whole machine.
       spin | docker.io | wine | wine64) apt_install --no-install-recommends "$package" ;;
       *) usual+=("$package") ;;

@@ -118,7 +118,7 @@ is_present() {
   local source
   case $1 in
     postgresql) has_program initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
-    mariadb) PATH=$PATH:/usr/sbin has_program mariadbd mysqld ;;
+    mariadb) PATH=$PATH:/usr/sbin has_program mariadbd ;;
     chromium) has_program chromium-headless-shell chromium chromium-browser google-chrome ;;
     dockerd | runc | iptables | ip | conntrack) PATH=$PATH:/usr/sbin has_program "$1" ;;
     wine64) PATH=$PATH:/usr/lib/wine has_program wine64 ;;

@@ -1,0 +1,122 @@
+# Jobs for environments that the project hasn't been verified in. They don't block a release.
+# After a job has passed, move it to ci.yml to make it required.
+name: Environments
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  # release.yml calls this workflow for a tag. The event is then a push, so the jobs also check the type of the ref.
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  # The commands of the README. These runners have no Redis server, so the demo and the tests use Garnet.
+  platform:
+    name: ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    env:
+      REDIS_TEST_SOURCE: garnet
+      StrictBuild: "true"
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 10.0.x
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: dotnet run --project samples/DuplicateRegistrations
+      - run: dotnet test
+      - run: dotnet new web --output ../Payments
+      - run: dotnet run --project eng/LocalFeed ../Payments
+
+  # A user's build on a machine that has only the .NET 11 SDK. The separate folder hides the SDKs of the runner.
+  net11-sdk:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 11.0.x
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: dotnet --version | grep '^11\.'
+      - run: dotnet run --project samples/DuplicateRegistrations
+      - run: dotnet new web --output ../Payments
+      - run: dotnet run --project eng/LocalFeed ../Payments
+      - run: dotnet tool install RedisLocking.Cli --source ../Payments/local-feed --tool-path tools
+      - run: tools/redislock --version
+
+  # The chart and docker-compose.yml on kind, with the real base images.
+  pods:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      PODS_NODE: kind
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          # The upgrade begins with the image of the last release.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: tests/run.sh install pods
+      - run: tests/run.sh pods
+
+  # The full run starts no SQL Server, so these tests have a job of their own.
+  sqlserver:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        mars: ["false", "true"]
+        read-committed-snapshot: ["ON", "OFF"]
+    services:
+      sqlserver:
+        image: mcr.microsoft.com/mssql/server:2022-latest
+        env:
+          ACCEPT_EULA: "Y"
+          # The password is no secret, because the server lives only as long as the job.
+          MSSQL_SA_PASSWORD: Only-for-tests-1
+        ports:
+          - 1433:1433
+        options: >-
+          --health-cmd "/opt/mssql-tools18/bin/sqlcmd -C -b -S localhost -U sa -P Only-for-tests-1 -Q 'SELECT 1'"
+          --health-interval 5s
+          --health-timeout 10s
+          --health-retries 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 10.0.x
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" tests/run.sh install sqlserver
+      - run: tests/run.sh databases sqlserver
+        env:
+          SQLSERVER_CONNECTION_STRING: >-
+            Server=127.0.0.1,1433;User ID=sa;Password=Only-for-tests-1;TrustServerCertificate=true;MultipleActiveResultSets=${{ matrix.mars }}
+          SQLSERVER_READ_COMMITTED_SNAPSHOT: ${{ matrix.read-committed-snapshot }}
