@@ -11,7 +11,7 @@ describe() {
     ci) echo '50 min|the build, every tier, lint, MongoDB, servers, native, clients and net11' ;;
     full) echo '2 h|ci, all tests on the oldest supported client, all outage cases, MySQL, models, alerts, kubernetes, pods and wine' ;;
     net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
-    wine) echo '15 min|the demo, the tool, and the quick tests of Locks and Requests on the Windows runtime' ;;
+    wine) echo '20 min|the demo, the tool, and the quick tests of all five parts on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
     native) echo '2 min|redislock as a native executable' ;;

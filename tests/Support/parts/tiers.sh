@@ -34,6 +34,10 @@ has_tier() {
   grep -rqE --include='*.cs' --exclude-dir={bin,obj} "^\s*\[(.*[[,:] *)?($attributes)\b" "$folder"
 }
 
+has_quick_tests() {
+  has_tier "$1" Unit || has_tier "$1" Redis
+}
+
 # belongs_to SUITE TARGET
 belongs_to() {
   case $1/$2 in

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tests/run.sh wine [STAGE]... [-- OPTION...]
 #
-# Runs the demo, the tool and the quick tests of Locks and Requests on the Windows build of .NET, under Wine.
+# Runs the demo, the tool and the quick tests of all five parts on the Windows build of .NET, under Wine.
 #
 # STAGE is demo, tool, or a test project of these parts, such as Hosting.Tests. The default is all of them. Options after "--" are passed to xunit.
 # tests/System/platforms/wine-exclusions.txt lists the tests that Wine can't run. As on a Windows machine without Docker, the tests use Garnet, and skip
@@ -13,8 +13,8 @@
 read_part_table
 all_stages=(demo tool)
 for project in $(all_projects); do
-  is_among "$(find_target_owner "$project")" Locks Requests || continue
-  if has_tier "$project" Unit || has_tier "$project" Redis; then all_stages+=("$project"); fi
+  is_among "$(find_target_owner "$project")" "${all_part_names[@]:?}" || continue
+  if has_quick_tests "$project"; then all_stages+=("$project"); fi
 done
 parse_platform_arguments "$@"
 require wine
