@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # tests/run.sh ci [TARGET]...
 #
-# Runs what CI runs. A skipped test is a failure, except in the "servers" command. To run only some targets, specify them: tests/run.sh ci Tests:least
+# Runs what CI runs. A skipped test is a failure, except in the "servers" and "sdk-only" commands.
+# To run only some targets, specify them: tests/run.sh ci Tests:least
 #
-#   Tier=Unit, Tier=Redis        the dotnet-test target, which calls "dotnet test" on the Release build
+#   Tier=Unit, Tier=Redis        the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
 #   Category=Databases           the "databases" command, on MongoDB
 #
@@ -27,6 +28,10 @@ run_command suite ci
 
 # The short commands come last, because they use the build of the suite.
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
+
+# It uses both cores, as a user's "dotnet test" does.
+measure sdk-only run_command sdk-only --no-build
+
 . tests/Support/parts/jobs.sh
 tune_for_short_programs
 suite=ci run_queue 2 <<JOBS || stop "A command did not run to completion."

@@ -12,6 +12,7 @@ debian_packages() {
     redis-server | postgresql | npm | unzip | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
     containerd | runc | iptables | conntrack) echo "$1" ;;
     wine64) echo wine64 wine ;;
+    bwrap) echo bubblewrap ;;
     dockerd) echo docker.io ;;
     cni-plugins) echo containernetworking-plugins ;;
     ip) echo iproute2 ;;

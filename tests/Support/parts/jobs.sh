@@ -82,7 +82,8 @@ run_quietly() {
 
 run_target() {
   case $1 in
-    dotnet-test) run_quietly "$1" run_dotnet_test ;;
+    # It tests one project at a time, because it has only one of the lanes.
+    dotnet-test) run_quietly "$1" run_dotnet_test "$1" -m:1 ;;
     models) run_quietly "$1" run_command models ;;
     *) run_quietly "$1" run_project "$1" ;;
   esac

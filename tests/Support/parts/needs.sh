@@ -12,7 +12,7 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) mongodb servers native clients scripts net11 lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) mongodb servers native clients scripts sdk-only net11 lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     models) echo spin gcc ;;
@@ -27,6 +27,7 @@ needs_of() {
     conda:?*=?*) echo dotnet "$1" ;;
     docker:?*) echo dotnet docker ;;
     native) echo dotnet redis-server script c-compiler ;;
+    sdk-only) echo dotnet bwrap ;;
     net11) echo dotnet redis-server python3 net11-runtime ;;
     wine) echo dotnet redis-server python3 wine64 windows-runtime ;;
     clients) echo dotnet redis-server node npm openssl python-tools nginx ;;

@@ -54,17 +54,19 @@ run_tests() {
     "$(sum_attribute assembly failed "$run.xml")" "$run.log" "$details"
 }
 
-# Runs the README's command on the Release build. It tests one project at a time, because it has only one of the lanes.
+# Runs the README's command on the Release build: run_dotnet_test TITLE [ARGUMENT]...
 run_dotnet_test() {
-  local log=$results/dotnet-test.log status details files
-  dotnet test --configuration Release --no-build -m:1 --logger trx --results-directory "$results/trx" >"$log" 2>&1 </dev/null
+  local log=$results/$1.log status details files reported=Failed
+  "${test_host:-dotnet}" test "${@:2}" --configuration Release --no-build --logger trx --results-directory "$results/$1.trx" >"$log" 2>&1 </dev/null
   status=$?
 
-  details=$(awk '/^  (Failed|Skipped) |[Tt]est [Rr]un.*[Aa]borted/ { left = 15 } /^((Passed|Failed|Skipped)!|Results File)/ { left = 0 } left-- > 0' "$log")
-  printf '\n== dotnet test\n'
+  if ${skips_fail:-false}; then reported+='|Skipped'; fi
+  details=$(awk -v start="^  ($reported) |[Tt]est [Rr]un.*[Aa]borted" \
+    '$0 ~ start { left = 15 } /^((Passed|Failed|Skipped)!|Results File)/ { left = 0 } left-- > 0' "$log")
+  printf '\n== %s\n' "$1"
   grep -aE '^(Passed|Failed|Skipped)!' "$log"
   [ -z "$details" ] || echo "$details"
-  files=("$results"/trx/*.trx)
-  judge dotnet-test $status "$(sum_attribute Counters total "${files[@]}")" "$(sum_attribute Counters passed "${files[@]}")" \
+  files=("$results/$1.trx"/*.trx)
+  judge "$1" $status "$(sum_attribute Counters total "${files[@]}")" "$(sum_attribute Counters passed "${files[@]}")" \
     "$(sum_attribute Counters failed "${files[@]}")" "$log" "$details"
 }

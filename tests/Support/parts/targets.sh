@@ -2,7 +2,7 @@
 # Describes the targets that "tests/run.sh only" accepts: what each one builds, requires and runs. only.sh explains their syntax.
 
 # The commands that can be targets, in the order in which they run.
-command_targets=(lint databases:mysql databases:mongodb native servers clients clients:examples alerts kubernetes pods net11 wine)
+command_targets=(lint databases:mysql databases:mongodb native servers clients clients:examples alerts kubernetes pods sdk-only net11 wine)
 
 is_command_target() {
   is_among "$1" "${command_targets[@]}"
@@ -37,6 +37,7 @@ get_required_projects() {
     databases:mysql) printf '%s\n' Fencing.Tests EntityFrameworkCore.Tests ExactlyOnce.Tests ;;
     databases:mongodb) printf '%s\n' MongoDB.Tests ExactlyOnce.Tests ;;
     native | clients | clients:*) echo Cli.Tests ;;
+    sdk-only) echo dotnet-test ;;
     servers) echo Vendors.Tests ;;
     alerts | kubernetes) echo Chart.Tests ;;
     # The package tests use the NuGet packages that the solution has restored.
