@@ -63,22 +63,22 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
             if (scriptCall.IsInFlight)
                 onSlow(batch);
 
-            try
-            {
-                var reply = await scriptCall.AttemptAsync(batch.BuildArguments(callNumber, RecordTtl), deadline).ConfigureAwait(false);
-                return PartReply.Split((RedisResult[])reply!, batch.Calls.Count);
-            }
-            catch (StoreFailure attemptFailure)
-            {
-                failure = attemptFailure;
-            }
+            var result = await scriptCall.AttemptAsync(batch.BuildArguments(callNumber, RecordTtl), deadline, HasNoCallToCancel).ConfigureAwait(false);
+            failure = result.Failure;
+            if (failure is null)
+                return PartReply.Split((RedisResult[])result.GetReply()!, batch.Calls.Count);
         }
+
+        bool HasNoCallToCancel() =>
+            MayHaveWritten(batch, scriptCall) || batch.Calls.All(static call => call.IsCompleted || !call.CancellationToken.IsCancellationRequested);
     }
+
+    // A write that might have run can't be reported as canceled, so it continues until it gets a reply or fails.
+    private static bool MayHaveWritten(CallBatch batch, ResentCall scriptCall) => scriptCall.MayHaveRun && batch.Kind.Writes;
 
     private void CompleteFailedOrCanceledCalls(CallBatch batch, ResentCall scriptCall, StoreFailure? failure)
     {
-        // A write that might have run can't be reported as canceled, so it continues until it gets a reply or fails.
-        var mayHaveWritten = scriptCall.MayHaveRun && batch.Kind.Writes;
+        var mayHaveWritten = MayHaveWritten(batch, scriptCall);
         foreach (var call in batch.Calls)
         {
             if (!mayHaveWritten && call.CancellationToken.IsCancellationRequested)

@@ -33,15 +33,8 @@ internal interface ILockStore
     /// <summary>Sends an acquire call with a new lease ID, within the deadline of the lost call. Requires <see cref="CanRecoverLostReplies"/>.</summary>
     void RetryAcquire(BatchedCall call);
 
-    /// <summary>Joins the queue of a lock, at the back or at the front, or polls the state of an ID that has already joined.</summary>
-    /// <param name="keys">The keys of the lock.</param>
-    /// <param name="leaseId">The lease ID that waits.</param>
-    /// <param name="ttl">The TTL of the lease, if the call acquires the lock.</param>
-    /// <param name="tokens">The number of fencing tokens to reserve, if the call acquires the lock.</param>
-    /// <param name="joins">Whether to add the ID to the queue.</param>
-    /// <param name="deadline">The time at which the call times out.</param>
-    /// <param name="inFront">Whether the ID joins at the front of the queue.</param>
-    Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
+    /// <summary>Joins the queue of a lock, or polls the state of an ID that has already joined. Returns a failure instead of throwing it.</summary>
+    Task<CallResult<AcquireReply>> PollAsync(PollRequest request);
 
     /// <summary>Extends a lease and reserves new tokens. For a semaphore, also reports which of <paramref name="otherIds"/> are still held.</summary>
     Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null);

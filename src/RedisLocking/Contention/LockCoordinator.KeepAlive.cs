@@ -26,7 +26,12 @@ internal partial class LockCoordinator
     {
         Step step;
         lock (_stripe.Gate)
-            step = _queueEntry == queueEntry ? KeepAliveOrPoll_NeedsGate() : Step.None;
+        {
+            if (_queueEntry != queueEntry)
+                return;
+            step = queueEntry.Join == JoinState.NotSent ? RetryJoin_NeedsGate() : KeepAliveOrPoll_NeedsGate();
+        }
+
         Execute(step);
     }
 

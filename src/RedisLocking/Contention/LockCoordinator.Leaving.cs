@@ -16,6 +16,9 @@ internal partial class LockCoordinator
 
     private AbandonedRequest? _abandonedRequest;
 
+    // This method doesn't take the gate, because it's called under another lock. A caller that joins concurrently shares the outcome of the call.
+    public override bool HasCaller() => Volatile.Read(ref _abandonedRequest) is not { HasNewCaller: false };
+
     private Step LeaveIfNoWaiters_NeedsGate()
     {
         if (Waiters.Count != 0)
@@ -39,7 +42,15 @@ internal partial class LockCoordinator
             Abandon_NeedsGate();
         if (_stage != Stage.Waiting)
             return Step.None;
-        var joinMayBeLate = _queueEntry!.JoinMayBeLate;
+
+        // Callers that time out during an outage must not leave a backlog of removals for IDs that Redis has never received.
+        if (_queueEntry!.Join != JoinState.Sent)
+        {
+            _kind.WakeChannel.Remove(_id);
+            return Retire_NeedsGate();
+        }
+
+        var joinMayBeLate = _queueEntry.JoinMayBeLate;
         Retire_NeedsGate();
         return joinMayBeLate ? Step.LeaveWithRetries(_id) : Step.Leave(_id);
     }

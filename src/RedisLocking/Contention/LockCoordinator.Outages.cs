@@ -43,7 +43,7 @@ internal partial class LockCoordinator
             // the leave call before that join, so the ID must be removed again.
             var wasJoinRejected = joinsQueue && failure.IsPermanent;
             if (IsWaitingWithId_NeedsGate(id))
-                step = RetryPoll_NeedsGate(failure, joinMayBeLate, deadline);
+                step = RetryPoll_NeedsGate(failure, joinsQueue, deadline);
             else if (joinMayBeLate)
                 step = Step.LeaveWithRetries(id);
             else if (wasJoinRejected)
@@ -56,9 +56,11 @@ internal partial class LockCoordinator
     }
 
     /// <summary>Retries immediately after the first lost reply if there's enough time, and otherwise handles the failure as an outage.</summary>
-    private Step RetryPoll_NeedsGate(StoreFailure failure, bool joinMayBeLate, TimeSpan deadline)
+    private Step RetryPoll_NeedsGate(StoreFailure failure, bool joinsQueue, TimeSpan deadline)
     {
-        _queueEntry!.JoinMayBeLate |= joinMayBeLate;
+        if (joinsQueue)
+            _queueEntry!.OnJoinFailed(failure);
+
         var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsPermanent: false };
         var canRetryImmediately = isFirstLostReply && Now < deadline - ScriptRunner.MinAttemptTime;
         if (!canRetryImmediately)
@@ -67,6 +69,15 @@ internal partial class LockCoordinator
         // Retry immediately, so that a single dropped connection doesn't fail any caller.
         _outage = new Outage(Now, Failure: null);
         return Step.Poll(_id, joinsQueue: false, deadline);
+    }
+
+    /// <summary>Joins the queue after a call that didn't run. The retry has a new ID, because some servers of a quorum might have run that call.</summary>
+    private Step RetryJoin_NeedsGate()
+    {
+        _kind.WakeChannel.Remove(_id);
+        var queueEntry = CreateQueueEntryWithNewId_NeedsGate(_queueEntry!.IsInFront);
+        queueEntry.Join = JoinState.Retrying;
+        return Step.Poll(_id, joinsQueue: true);
     }
 
     /// <summary>
@@ -94,7 +105,7 @@ internal partial class LockCoordinator
         if (keepsWaiting)
         {
             var queueEntry = CreateQueueEntry_NeedsGate(inFront: false);
-            queueEntry.JoinMayBeLate = failure.MayHaveRun;
+            queueEntry.OnJoinFailed(failure);
             return HandleOutage_NeedsGate(failure);
         }
 

@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -22,6 +23,9 @@ internal partial class LockCoordinator : IWakeable
 
     /// <summary>Gets whether Redis has confirmed that the coordinator is in the queue.</summary>
     public bool IsQueued => _queueEntry is { IsQueued: true };
+
+    /// <summary>Returns whether the coordinator still waits with the specified queue entry. An entry that was dropped is never used again.</summary>
+    public bool IsWaitingWith(QueueEntry queueEntry) => Volatile.Read(ref _queueEntry) == queueEntry;
 
     public bool OnHandoffMessage(in HandoffMessage handoff)
     {
@@ -56,10 +60,15 @@ internal partial class LockCoordinator : IWakeable
     /// <param name="inFront">Whether to join at the front of the queue (see <see cref="QueueEntry.IsInFront"/>).</param>
     protected Step JoinQueue_NeedsGate(bool inFront = false)
     {
+        CreateQueueEntryWithNewId_NeedsGate(inFront);
+        return IsShared || inFront ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
+    }
+
+    private QueueEntry CreateQueueEntryWithNewId_NeedsGate(bool inFront)
+    {
         _terms = Waiters.First!.Terms;
         _id = _kind.CreateLeaseId(_terms.Owner);
-        CreateQueueEntry_NeedsGate(inFront);
-        return IsShared || inFront ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
+        return CreateQueueEntry_NeedsGate(inFront);
     }
 
     private QueueEntry CreateQueueEntry_NeedsGate(bool inFront)
@@ -89,32 +98,40 @@ internal partial class LockCoordinator : IWakeable
 
     private async Task PollAsync(string id, bool joinsQueue, TimeSpan deadline)
     {
-        int tokenCount;
-        bool inFront;
+        PollRequest request;
         var sentAt = Now;
         lock (_stripe.Gate)
         {
             if (!IsWaitingWithId_NeedsGate(id))
                 return;
-            tokenCount = EstimateTokenCount();
-            inFront = _queueEntry!.IsInFront;
+
+            // A handoff must be accepted within its window, so that poll doesn't wait behind the other retries.
+            var isRetry = OutageFailure is not null && !_queueEntry!.HasHandoff;
+            request = new PollRequest(Keys, id, _terms.Ttl, EstimateTokenCount(), joinsQueue, deadline)
+            {
+                IsInFront = _queueEntry!.IsInFront,
+                Priority = isRetry ? CallPriority.WaiterRetry : CallPriority.Normal,
+                IsNeeded = _queueEntry.IsCurrent,
+            };
             _queueEntry.OnSent(sentAt);
             if (joinsQueue)
                 _pendingJoinCount++;
         }
 
-        AcquireReply reply;
+        CallResult<AcquireReply> result;
         try
         {
-            reply = await _kind.Store.PollAsync(Keys, id, _terms.Ttl, tokenCount, joinsQueue, deadline, inFront).ConfigureAwait(false);
+            result = await _kind.Store.PollAsync(request).ConfigureAwait(false);
         }
         catch (Exception error)
         {
-            HandlePollFailure(id, joinsQueue, ServerErrors.ToFailure(error), deadline);
-            return;
+            result = new(ServerErrors.ToFailure(error));
         }
 
-        HandlePollReply(id, joinsQueue, sentAt, reply);
+        if (result.Failure is { } failure)
+            HandlePollFailure(id, joinsQueue, failure, deadline);
+        else
+            HandlePollReply(id, joinsQueue, sentAt, result.GetReply());
     }
 
     private void HandlePollReply(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
@@ -169,6 +186,7 @@ internal partial class LockCoordinator : IWakeable
     private Step ApplyPollReply_NeedsGate(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
     {
         _queueEntry!.OnReplied(sentAt);
+        _queueEntry.Join = JoinState.Sent;
         switch (reply.Status)
         {
             case AcquireStatus.Granted:

@@ -60,7 +60,7 @@ internal sealed class LockStore : ILockStore
             Session = session,
         };
         _acquires = CreateQueue(acquire);
-        Releases = CreateQueue(release with { IsResent = true });
+        Releases = CreateQueue(release with { IsResent = true, SkipsQueueDuringOutage = true });
         Renewals = CreateQueue(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader) with { IsResent = true });
         KeepAlives = CreateQueue(keepAlive);
 
@@ -92,20 +92,22 @@ internal sealed class LockStore : ILockStore
     /// <summary>Returns the keys of the lock that has the specified main key.</summary>
     public LockKeys GetKeys(string lockKey) => _runner.Keys.FromKey(lockKey);
 
-    public void RetryAcquire(BatchedCall call) => _ = _acquires.ResendAsync(call);
+    public void RetryAcquire(BatchedCall call) => _ = _acquires.SendAloneAsync(call);
 
-    public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
+    public async Task<CallResult<AcquireReply>> PollAsync(PollRequest request)
     {
         var joinMode = PollOnly;
-        if (joins)
-            joinMode = inFront ? JoinAtFront : JoinAtBack;
+        if (request.JoinsQueue)
+            joinMode = request.IsInFront ? JoinAtFront : JoinAtBack;
 
-        var reply = await _runner.RunAsync(
-            _scripts.Poll,
-            isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster), .. _sessionKeys],
-            [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, joinMode, _handoffWindow, _wakeChannelPrefix, _queueTtl, _providerStartedAt],
-            deadline).ConfigureAwait(false);
-        return AcquireReply.From(reply);
+        var keys = request.Keys;
+        var ttl = LeaseClock.ToMilliseconds(request.Ttl);
+        RedisValue[] arguments = [request.LeaseId, ttl, request.TokenCount, joinMode, _handoffWindow, _wakeChannelPrefix, _queueTtl, _providerStartedAt];
+        var call = new RedisCall(_scripts.Poll, GetScriptKeys, request.Deadline) { Priority = request.Priority, IsNeeded = request.IsNeeded };
+        var result = await _runner.TryRunAsync(call, arguments).ConfigureAwait(false);
+        return result.Failure is { } failure ? new(failure) : new(AcquireReply.From(result.GetReply()));
+
+        RedisKey[] GetScriptKeys(bool isCluster) => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster), .. _sessionKeys];
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)

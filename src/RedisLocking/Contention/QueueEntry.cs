@@ -1,3 +1,4 @@
+using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
@@ -31,10 +32,12 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     public bool IsQueued { get; private set; }
 
     /// <summary>
-    /// Gets or sets whether the call that joins the queue received no reply. That call might still arrive after all later calls, and join the queue
+    /// Gets whether the call that joins the queue received no reply. That call might still arrive after all later calls, and join the queue
     /// or even acquire the lock.
     /// </summary>
-    public bool JoinMayBeLate { get; set; }
+    public bool JoinMayBeLate { get; private set; }
+
+    public JoinState Join { get; set; }
 
     /// <summary>Gets or sets the fencing token from the handoff message, or null if no such message has arrived.</summary>
     public long? HandoffToken { get; set; }
@@ -85,6 +88,9 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
 
     /// <summary>Returns whether the call that was sent at <paramref name="sentAt"/> is the latest one and is still pending.</summary>
     public bool IsLatestCall(TimeSpan sentAt) => _pendingCallSentAt == sentAt;
+
+    /// <summary>Returns whether the coordinator still waits with this entry. This method doesn't need the gate.</summary>
+    public bool IsCurrent() => coordinator.IsWaitingWith(this);
 
     public void OnSent(TimeSpan now) => _pendingCallSentAt = now;
 
@@ -144,6 +150,15 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
         _pollBy = now + delay;
         if (!HasPendingCall && _pollBy < _dueAt)
             Schedule(_pollBy);
+    }
+
+    /// <summary>Records the failure of the call that was to acquire the lock or join its queue.</summary>
+    public void OnJoinFailed(StoreFailure failure)
+    {
+        JoinMayBeLate |= failure.MayHaveRun;
+
+        // A script can add the ID before it returns a permanent error.
+        Join = failure.MayHaveRun || failure.IsPermanent ? JoinState.Sent : JoinState.NotSent;
     }
 
     /// <summary>Schedules the next call after a failure.</summary>

@@ -54,16 +54,27 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     private async Task SendAsync(BatchedCall call)
     {
         call.Deadline = runner.Clock.Now + Kind.Store.OperationDeadline;
+        StoreFailure? failure;
         try
         {
-            var arguments = CreateArguments(call);
-            var reply = await runner.RunAsync(acquireScript, isCluster => PrepareSend(call, isCluster), arguments, call.Deadline).ConfigureAwait(false);
-            _token = (long)reply[0];
-            _firstAttemptRecords = ReadRecords(reply);
+            var scriptCall = new RedisCall(acquireScript, isCluster => PrepareSend(call, isCluster), call.Deadline) { IsNeeded = call.HasCaller };
+            var result = await runner.TryRunAsync(scriptCall, CreateArguments(call)).ConfigureAwait(false);
+            failure = result.Failure;
+            if (failure is null)
+            {
+                var reply = result.GetReply();
+                _token = (long)reply[0];
+                _firstAttemptRecords = ReadRecords(reply);
+            }
         }
         catch (Exception error)
         {
-            call.OnFailure(ServerErrors.ToFailure(error));
+            failure = ServerErrors.ToFailure(error);
+        }
+
+        if (failure is not null)
+        {
+            call.OnFailure(failure);
             return;
         }
 

@@ -70,26 +70,28 @@ internal sealed class QuorumStore : ILockStore
 
     public void RetryAcquire(BatchedCall call) => throw new InvalidOperationException("A quorum cannot recover a lost reply.");
 
-    public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
+    public async Task<CallResult<AcquireReply>> PollAsync(PollRequest request)
     {
         // There's no queue to poll. Trying again requires a new ID, because each ID requests only one vote from each server.
-        if (!joins)
-            return new AcquireReply(AcquireStatus.NotInQueue, 0, WaitersAhead: 0, HasOtherPermitCount: false);
+        if (!request.JoinsQueue)
+            return new(new AcquireReply(AcquireStatus.NotInQueue, 0, WaitersAhead: 0, HasOtherPermitCount: false));
 
+        var keys = request.Keys;
         var isYielding = _yieldUntilByLockKey.TryRemove(keys.Lock, out var until);
         if (isYielding && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
-        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.ToMilliseconds(ttl), tokens), WaiterMark);
-        var outcome = await RequestVotesAsync(call, isExtension: false, deadline).ConfigureAwait(false);
+        var call = new AwaitableCall(keys, request.LeaseId, new BatchedTerms(LeaseClock.ToMilliseconds(request.Ttl), request.TokenCount), WaiterMark);
+        var outcome = await RequestVotesAsync(call, isExtension: false, request.Deadline).ConfigureAwait(false);
         if (outcome.Status == GrantOutcome.GrantStatus.Split)
             _freedChannel.Notify(keys.Lock, SplitVoteDelayFactor);
         if (outcome.Failure is { } failure)
-            throw failure;
+            return new(failure);
         if (outcome.Status != GrantOutcome.GrantStatus.Granted)
-            return new AcquireReply(AcquireStatus.Queued, outcome.MillisecondsUntilFree, WaitersAhead: 0, HasOtherPermitCount: false);
+            return new(new AcquireReply(AcquireStatus.Queued, outcome.MillisecondsUntilFree, WaitersAhead: 0, HasOtherPermitCount: false));
 
-        return new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { TokenCount = outcome.TokenCount };
+        var granted = new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false);
+        return new(granted with { TokenCount = outcome.TokenCount });
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)

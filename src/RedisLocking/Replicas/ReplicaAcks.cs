@@ -64,17 +64,17 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     {
         while (true)
         {
-            try
-            {
-                var acknowledgment = await _runner.RunAsync(grant, JoinRoundAsync, grant.Deadline, ConfirmScript).ConfigureAwait(false);
-                if (acknowledgment is not null)
-                    return acknowledgment;
-            }
-            catch (StoreFailure failure)
+            var call = new RedisCall(ConfirmScript, _ => [grant.LockKey], grant.Deadline);
+            var result = await _runner.TryRunAsync(call, grant, JoinRoundAsync).ConfigureAwait(false);
+            if (result.Failure is { } failure)
             {
                 // The call is idempotent, so it's retried if its outcome is unknown and there's time left.
-                if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.MinAttemptTime)
+                if (!LostReplyRetry.CanRetry(failure, _runner.Clock, grant.Deadline))
                     throw CreateFailure("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
+            }
+            else if (result.GetReply() is { } acknowledgment)
+            {
+                return acknowledgment;
             }
         }
     }

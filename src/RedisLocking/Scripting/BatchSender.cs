@@ -6,7 +6,7 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Sends the batches for one script to Redis. A batch is normally passed directly to the client. It goes through the <see cref="ScriptRunner"/> only
-/// if it needs a retry or special handling for the check of the server's identity.
+/// during an outage, or if it needs a retry or special handling for the check of the server's identity.
 /// </summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
@@ -16,18 +16,30 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     // Limits how long a resent batch delays its callers if the operation deadline is very long. Their releases and renewals are retried later.
     private static readonly TimeSpan MaxResendTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>Sends a batch and returns the reply.</summary>
-    /// <exception cref="StoreFailure">The batch wasn't run before its deadline.</exception>
+    /// <summary>
+    /// Gets a value indicating whether a batch from the current thread must wait until the runner admits it. Waiting requires the thread pool, which
+    /// the first attempts of renewals and of blocked threads must not depend on.
+    /// </summary>
+    public bool MustWaitForAdmission => runner.Availability.HasOutage && !script.RunsInBackground && BlockedThread.Current is null;
+
+    /// <summary>Sends a batch. Returns the reply, or the failure that the runner has reported. Other errors are thrown.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="hasTimer">Whether the caller enforces the deadline of the batch. If not, the runner sends the batch and enforces it.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<RedisResult> SendAsync(ScriptBatch batch)
+    public async ValueTask<CallResult<RedisResult>> SendAsync(ScriptBatch batch, bool hasTimer)
     {
-        var multiplexer = await runner.OpenAsync(batch.Deadline).ConfigureAwait(false);
+        var opened = await runner.TryOpenAsync(batch.Deadline).ConfigureAwait(false);
+        if (opened.Failure is { } failure)
+            return new(failure);
+
+        var multiplexer = opened.GetReply();
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
         if (!script.RunsInBackground)
             multiplexer = runner.Connection.SelectClient(multiplexer);
 
-        if (script.Script.IsDeleteIfEqual && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
+        var canSendNow = hasTimer && !MustWaitForAdmission;
+        if (canSendNow && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
         {
             batch.IsSent = true;
             try
@@ -35,8 +47,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
                 var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
                 if (isDeleted)
                 {
-                    runner.OnReplyReceived();
-                    return DeletedReply;
+                    runner.OnReplyReceived(batch.FirstLock);
+                    return new(DeletedReply);
                 }
             }
             catch (RedisConnectionException error) when (script.IsResent)
@@ -55,11 +67,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         // their next attempts, so it must not be sent.
         if (batch.IsAbandoned)
             throw runner.CreateTimeoutFailure(mayHaveRun: false);
-        batch.IsSent = true;
+        batch.IsSent = canSendNow;
 
         // Only the runner can pass the server's identity to a script, and report a Cluster slot that is in its restart hold-off.
         var needsRunner = script.Script.ChecksMembership && (isCluster || runner.Identity.IsReadByClient);
-        if (needsRunner)
+        if (needsRunner || !canSendNow)
             return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
 
         var database = multiplexer.GetDatabase();
@@ -70,15 +82,15 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
                 reply = await SendWithoutThreadPool(database, batch);
             else
                 reply = await BlockedThread.Relay(EvaluateAsync(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
-            runner.OnReplyReceived();
-            return reply;
+            runner.OnReplyReceived(batch.FirstLock);
+            return new(reply);
         }
         catch (Exception error) when (script.RunsInBackground && ServerErrors.IsUnknownScript(error))
         {
             // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
             runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
             var evalArguments = ScriptRunner.GetEvalArguments(script.Script, batch.Keys, batch.Arguments);
-            return await new ReaderAwaitable(database.ExecuteAsync("EVAL", evalArguments, ScriptRunner.OnPrimary));
+            return new(await new ReaderAwaitable(database.ExecuteAsync("EVAL", evalArguments, ScriptRunner.OnPrimary)));
         }
         catch (Exception error) when (CanRetry(error))
         {
@@ -101,7 +113,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     /// Returns the call for which the server's compare-and-delete command is worth trying, or null. For multiple locks, one script call is cheaper
     /// than one command per lock. The command also can't delete a lock whose value has a mark appended to the lease ID, for example by a waiter.
     /// </summary>
-    private static BatchedCall? FindCallForNativeDelete(ScriptBatch batch) => batch.OnlyCall is { IsProbablyUnmarked: true } call ? call : null;
+    private BatchedCall? FindCallForNativeDelete(ScriptBatch batch) =>
+        script.Script.IsDeleteIfEqual && batch.OnlyCall is { IsProbablyUnmarked: true } call ? call : null;
 
     /// <summary>Determines whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
@@ -117,21 +130,22 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     }
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
-    private async Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
+    private async Task<CallResult<RedisResult>> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
     {
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
         var resendDeadline = runner.Clock.Now + MaxResendTime;
         var deadline = batch.LostReply is not null && resendDeadline < batch.Deadline ? resendDeadline : batch.Deadline;
-        try
-        {
-            return await runner.RunAsync(script.Script, GetKeys, arguments, deadline).ConfigureAwait(false);
-        }
-        catch (StoreFailure failure) when (script.IsResent && batch.LostReply is null && LostReplyRetry.CanRetry(failure, runner.Clock, deadline))
+        var call = new RedisCall(script.Script, GetKeys, deadline) { IsNeeded = batch.HasCaller };
+        var result = await runner.TryRunAsync(call, arguments).ConfigureAwait(false);
+        var canResend = script.IsResent && batch.LostReply is null;
+        if (canResend && result.Failure is { } failure && LostReplyRetry.CanRetry(failure, runner.Clock, deadline))
         {
             batch.LostReply = failure;
             return await SendThroughRunnerAsync(batch, hasClusterKeys).ConfigureAwait(false);
         }
+
+        return result;
 
         RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.CreateSlotsChanged();
     }

@@ -36,6 +36,9 @@ internal abstract class BatchedCall
     /// </summary>
     public virtual bool IsProbablyUnmarked => false;
 
+    /// <summary>Determines whether a caller still waits for the result. If not, a call that waits for Redis to recover fails without being sent.</summary>
+    public virtual bool HasCaller() => true;
+
     /// <summary>Called immediately before the call is sent. Any TTL that the call sets starts at <paramref name="now"/> or later.</summary>
     public virtual void OnSending(TimeSpan now)
     {

@@ -55,6 +55,12 @@ internal sealed record BatchedScript(
     /// <summary>Gets a value indicating whether a batch is sent again if its connection breaks. A duplicate or delayed call must be harmless.</summary>
     public bool IsResent { get; init; }
 
+    /// <summary>
+    /// Gets a value indicating whether calls bypass the <see cref="BatchScheduler"/> during an outage, in which waiting acquisitions occupy all of its
+    /// dispatches.
+    /// </summary>
+    public bool SkipsQueueDuringOutage { get; init; }
+
     /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>
     public RedisKey? Session { get; init; }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
+using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
@@ -43,26 +44,36 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    public void Send(BatchedCall call) => Send(call, skipsBatching: false);
+    public bool HasOutage => _runner.Availability.HasOutage;
 
-    /// <summary>Sends a completed call again within its original deadline. It bypasses the queue, whose deadlines must be in arrival order.</summary>
-    public async Task ResendAsync(BatchedCall call)
+    public void Send(BatchedCall call)
     {
-        var batch = new ScriptBatch(this, _pending, _script);
-        batch.Add(call);
-        byte[]? replies;
-        try
+        if (_script.SkipsQueueDuringOutage && _sender.MustWaitForAdmission)
         {
-            replies = (byte[]?)await _runner.WaitForReplyAsync(_sender.SendAsync(batch).AsTask(), batch.Deadline).ConfigureAwait(false);
-        }
-        catch (Exception error)
-        {
-            batch.IsAbandoned = true;
-            batch.Fail(HandleError(error));
+            call.Deadline = _runner.Clock.Now + _timeout;
+            _ = SendAloneAsync(call);
             return;
         }
 
-        DeliverReplies(batch, replies, failure: null);
+        Send(call, skipsBatching: false);
+    }
+
+    /// <summary>Sends a call within the deadline that it already has. It bypasses the queue, whose deadlines must be in arrival order.</summary>
+    public async Task SendAloneAsync(BatchedCall call)
+    {
+        var batch = new ScriptBatch(this, _pending, _script);
+        batch.Add(call);
+        CallResult<byte[]?> result;
+        try
+        {
+            result = ReadReplies(await _sender.SendAsync(batch, hasTimer: false).ConfigureAwait(false));
+        }
+        catch (Exception error)
+        {
+            result = new(HandleError(error));
+        }
+
+        DeliverReplies(batch, result);
     }
 
     public TimeSpan SentAt(BatchedCall call) => call.Deadline - _timeout;
@@ -77,7 +88,12 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         {
             _runner.Connection.OnNoReply();
             foreach (var batch in abandoned)
-                batch.Fail(_runner.CreateTimeoutFailure(mayHaveRun: true));
+            {
+                var failure = _runner.CreateTimeoutFailure(mayHaveRun: true);
+                if (batch.IsSent)
+                    _runner.OnTimedOut(batch.FirstLock, failure);
+                batch.Fail(failure);
+            }
         }
 
         FailLateCalls(late);
@@ -160,21 +176,20 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         var isMeasured = batch.OnlyCall is not { } onlyCall || onlyCall.Keys.IsMeasured;
         if (isMeasured)
             _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
-        batch.ReplyAwaiter = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
+        batch.ReplyAwaiter = _sender.SendAsync(batch, hasTimer: true).ConfigureAwait(false).GetAwaiter();
     }
 
     /// <summary>Delivers the replies to the calls. Returns the batches that were sent because this one completed.</summary>
     private ScriptBatch? Complete(ScriptBatch batch)
     {
-        byte[]? replies = null;
-        StoreFailure? failure = null;
+        CallResult<byte[]?> result;
         try
         {
-            replies = (byte[]?)batch.ReplyAwaiter.GetResult();
+            result = ReadReplies(batch.ReplyAwaiter.GetResult());
         }
         catch (Exception error)
         {
-            failure = HandleError(error);
+            result = new(HandleError(error));
         }
 
         List<BatchedCall>? late = null;
@@ -184,9 +199,12 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         // Send the next batches before delivering the replies, so that Redis can work in the meantime.
         FailLateCalls(late);
         StartAll(next);
-        DeliverReplies(batch, replies, failure);
+        DeliverReplies(batch, result);
         return next;
     }
+
+    private static CallResult<byte[]?> ReadReplies(CallResult<RedisResult> result) =>
+        result.Failure is { } failure ? new(failure) : new((byte[]?)result.GetReply());
 
     private StoreFailure HandleError(Exception error)
     {
@@ -196,12 +214,13 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         return failure;
     }
 
-    private void DeliverReplies(ScriptBatch batch, byte[]? replies, StoreFailure? failure)
+    private void DeliverReplies(ScriptBatch batch, CallResult<byte[]?> result)
     {
-        if (failure is null && !batch.IsValidReply(replies))
+        var failure = result.Failure;
+        if (failure is null && !batch.IsValidReply(result.GetReply()))
             failure = new StoreFailure($"Redis returned an unexpected reply to {_script.Script.Name}", mayHaveRun: true, innerException: null);
         if (failure is null)
-            batch.DeliverReplies(replies, _sendSeparately);
+            batch.DeliverReplies(result.GetReply(), _sendSeparately);
         else
             batch.Fail(failure);
 

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
+using RedisLocking.Availability;
 
 namespace RedisLocking.Scripting;
 
@@ -36,6 +37,7 @@ internal sealed class RedisScript
         Name = files[^1].Name;
         ChecksMembership = files.Exists(file => file.Name == "Scripting/member.lua");
         Operation = Path.GetFileNameWithoutExtension(Name);
+        Priority = GetPriority(Operation, files);
         Text = string.Join('\n', _files.Select(file => file.Text));
         Hash = ComputeHash(Text);
         ByHash[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
@@ -55,6 +57,9 @@ internal sealed class RedisScript
     /// lease with a minimum hold time is a variant of the leave script, so it's included.
     /// </summary>
     public bool IsLeave => Operation == "leave";
+
+    /// <summary>Gets the priority of the script's calls during and after an outage.</summary>
+    public CallPriority Priority { get; }
 
     public string Text { get; }
 
@@ -135,6 +140,16 @@ internal sealed class RedisScript
     /// </remarks>
     public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
         holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);
+
+    private static CallPriority GetPriority(string operation, List<ScriptFile> files) => operation switch
+    {
+        "renew" or "release" or "minhold" or "keep" or "complete" or "cancel" => CallPriority.StartedWork,
+
+        // This variant of the leave script releases a lease.
+        "leave" when files.Exists(file => file.Name == "Contention/minhold.lua") => CallPriority.StartedWork,
+        "leave" => CallPriority.Cleanup,
+        _ => CallPriority.Normal,
+    };
 
     private List<ScriptFile> GetFilesWithoutFlag() => [.. _files.Where(file => file != UndeclaredKeysFlag)];
 

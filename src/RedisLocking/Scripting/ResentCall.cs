@@ -22,8 +22,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private TimeSpan _nextCopyAt;
     private ArgumentException? _invalidKeysError;
 
-    // Whether the current attempt obtained a client. If it didn't, it sent nothing and read no reply.
-    private bool _hasReachedClient;
+    // The time at which the current attempt stops waiting for a reply.
+    private TimeSpan _waitsUntil;
 
     /// <summary>
     /// Gets a value indicating whether the call is large. A large call isn't sent again through the same client while a copy is in flight, because
@@ -53,14 +53,11 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var attempt = AttemptAsync(arguments, deadline);
+            var attempt = AttemptAsync(arguments, deadline, isNeeded: () => !cancellationToken.IsCancellationRequested);
+            CallResult<RedisResult> result;
             try
             {
-                return await attempt.WaitAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (StoreFailure) when (!IsRejected && deadline - Now > ScriptRunner.MinAttemptTime)
-            {
-                // There's time for another attempt.
+                result = await attempt.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
@@ -68,56 +65,73 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
                 attempt.IgnoreFailure();
                 throw;
             }
+
+            var canRetry = result.Failure is not null && !IsRejected && deadline - Now > ScriptRunner.MinAttemptTime;
+            if (!canRetry)
+                return result.GetReply();
         }
     }
 
-    /// <summary>Sends a copy if one is due, and waits for the duration of one attempt, but not beyond the deadline.</summary>
-    /// <exception cref="StoreFailure">Redis didn't respond during the attempt, or it returned an error.</exception>
+    /// <summary>
+    /// Sends a copy if one is due, and waits for the duration of one attempt, but not beyond the deadline. During an outage, the attempt first waits
+    /// for the server.
+    /// </summary>
+    /// <param name="arguments">The script's arguments.</param>
+    /// <param name="deadline">The deadline of the call.</param>
+    /// <param name="isNeeded">Returns false to stop waiting for the server.</param>
     /// <exception cref="ArgumentException">The keys can't be used on this server.</exception>
-    public async Task<RedisResult> AttemptAsync(RedisValue[] arguments, TimeSpan deadline)
+    public async Task<CallResult<RedisResult>> AttemptAsync(RedisValue[] arguments, TimeSpan deadline, Func<bool> isNeeded)
     {
-        var until = Min(Now + resender.AttemptTimeout, deadline);
-        _hasReachedClient = false;
-        try
+        var opensUntil = Min(Now + resender.AttemptTimeout, deadline);
+        var opened = await _runner.TryOpenAsync(opensUntil).ConfigureAwait(false);
+        if (opened.Failure is { } openFailure)
         {
-            return await _runner.RunAsync(
-                (Call: this, Arguments: arguments, Until: until),
-                static (client, state) => state.Call.SendAndWaitAsync(client, state.Arguments, state.Until),
-                until,
-                script).ConfigureAwait(false);
+            // The runner retries transient errors until the time is up. If it fails sooner, the client can't be created.
+            IsRejected = openFailure.IsPermanent || opensUntil - Now > ScriptRunner.MinAttemptTime;
+            return new(openFailure);
         }
-        catch (StoreFailure failure)
-        {
-            if (_invalidKeysError is not null)
-                ExceptionDispatchInfo.Throw(_invalidKeysError);
-            var remaining = until - Now;
-            var hasTimeLeft = remaining > ScriptRunner.MinAttemptTime;
-            var isReplyLost = failure.MayHaveRun && _hasReachedClient;
-            var isReplyLostAgain = MayHaveRun && isReplyLost;
-            MayHaveRun |= isReplyLost;
 
-            // The runner retries transient errors until the time is up. If it fails sooner and no reply was lost, the call must have been rejected.
-            IsRejected = failure.IsPermanent || (!isReplyLost && hasTimeLeft);
-
-            // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
-            if (isReplyLostAgain && hasTimeLeft)
-                await Task.Delay(Min(remaining, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
-            throw;
-        }
-        finally
-        {
-            foreach (var copy in _copies)
-                copy.IgnoreFailure();
-        }
+        DiscardUnusableCopies(opened.GetReply());
+        var call = new RedisCall(script, GetKeys, deadline) { IsInFlight = _copies.Count > 0, IsNeeded = isNeeded };
+        var result = await _runner.TryRunAsync(
+            call,
+            (Call: this, Arguments: arguments, Deadline: deadline),
+            static (client, state) => state.Call.SendAndWaitAsync(client, state.Arguments, state.Deadline)).ConfigureAwait(false);
+        foreach (var copy in _copies)
+            copy.IgnoreFailure();
+        if (result.Failure is { } failure)
+            await HandleFailureAsync(failure).ConfigureAwait(false);
+        return result;
     }
 
-    private async Task<RedisResult> SendAndWaitAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until)
+    private Task HandleFailureAsync(StoreFailure failure)
     {
-        // Discard failed copies and copies that were sent through a previous client. The new client might be connected to a new primary, and a
-        // rejection by the previous primary must not fail the call.
+        if (_invalidKeysError is not null)
+            ExceptionDispatchInfo.Throw(_invalidKeysError);
+
+        var isReplyLostAgain = MayHaveRun && failure.MayHaveRun;
+        MayHaveRun |= failure.MayHaveRun;
+        IsRejected = failure.IsPermanent;
+
+        // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
+        var remaining = _waitsUntil - Now;
+        if (isReplyLostAgain && remaining > ScriptRunner.MinAttemptTime)
+            return Task.Delay(Min(remaining, RetryPause), _runner.Clock.Provider);
+        return Task.CompletedTask;
+    }
+
+    // A new client might be connected to a new primary, and a rejection by the previous primary must not fail the call.
+    private void DiscardUnusableCopies(IConnectionMultiplexer client)
+    {
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
         _client = client;
-        _hasReachedClient = true;
+    }
+
+    private async Task<RedisResult> SendAndWaitAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan deadline)
+    {
+        var until = Min(Now + resender.AttemptTimeout, deadline);
+        _waitsUntil = until;
+        DiscardUnusableCopies(client);
         if (IsCopyDue())
             Send(client, arguments, until, isScriptUnknown: false);
         while (true)
@@ -148,7 +162,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
     private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isScriptUnknown)
     {
-        var keys = GetKeys();
+        var keys = GetKeys(_runner.IsCluster());
         var database = client.GetDatabase();
         _runner.ThrowIfLate(Now, until);
 
@@ -166,9 +180,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     }
 
     // The runner would report an ArgumentException as a failure of the Redis client, so store the exception for AttemptAsync to rethrow.
-    private RedisKey[] GetKeys()
+    private RedisKey[] GetKeys(bool isCluster)
     {
-        var isCluster = _runner.IsCluster();
         try
         {
             return getKeys(isCluster);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using RedisLocking.Availability;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -40,11 +41,14 @@ internal sealed class ScriptBatch
     /// <summary>Gets the call if the batch has exactly one, and otherwise null.</summary>
     public BatchedCall? OnlyCall => Count == 1 ? _calls[0] : null;
 
+    /// <summary>Gets the keys of the first lock. All locks of a batch are on the same server.</summary>
+    public LockKeys FirstLock => _calls[0].Keys;
+
     /// <summary>Gets the deadline of the first call.</summary>
     public TimeSpan Deadline { get; private set; }
 
     /// <summary>Gets or sets the awaiter for the reply. Its result can be read only once.</summary>
-    public ConfiguredValueTaskAwaitable<RedisResult>.ConfiguredValueTaskAwaiter ReplyAwaiter { get; set; }
+    public ConfiguredValueTaskAwaitable<CallResult<RedisResult>>.ConfiguredValueTaskAwaiter ReplyAwaiter { get; set; }
 
     /// <summary>Gets the callback for the reply. The delegate is created once, because batches are pooled.</summary>
     public Action OnCompleted { get; }
@@ -58,7 +62,10 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets a value indicating whether the calls have timed out, in which case a late reply is ignored.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Gets or sets a value indicating whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the batch is known to have been sent. A dispatched batch might still be waiting for a connection, and
+    /// during an outage, only the <see cref="ScriptRunner"/> knows whether it has sent the batch.
+    /// </summary>
     public bool IsSent { get; set; }
 
     /// <summary>Gets or sets the failure of a previous attempt that might have run, or null if the batch wasn't resent.</summary>
@@ -88,8 +95,15 @@ internal sealed class ScriptBatch
             return true;
         if (Count >= _script.MaxLocksPerCall)
             return false;
+
+        // All calls of a batch fail at the deadline of the first one, but Redis might recover before a later deadline.
+        if (call.Deadline - Deadline > ServerOutage.ProbeInterval && Queue.HasOutage)
+            return false;
         return _script.SupportsMixedTtls || call.Terms == _calls[0].Terms;
     }
+
+    /// <summary>Determines whether any call of the batch still has a caller.</summary>
+    public bool HasCaller() => _calls.Take(Count).Any(static call => call.HasCaller());
 
     public void Add(BatchedCall call)
     {

@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -10,81 +11,79 @@ internal sealed partial class ScriptRunner
 
     /// <summary>Waits until the connection is open and it's known whether the server is a Cluster.</summary>
     /// <exception cref="StoreFailure">The deadline passed first.</exception>
-    public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline)
+    public async ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline)
     {
-        if (connection.Cluster.IsKnown)
-            return ConnectAsync(deadline);
-        return new(ProbeSlotsAsync(deadline));
+        var opened = await TryOpenAsync(deadline).ConfigureAwait(false);
+        return opened.GetReply();
     }
 
-    private async Task<IConnectionMultiplexer> ProbeSlotsAsync(TimeSpan deadline)
+    /// <summary>Waits until the connection is open and it's known whether the server is a Cluster. Returns the client or the failure.</summary>
+    public ValueTask<CallResult<IConnectionMultiplexer>> TryOpenAsync(TimeSpan deadline, CallPriority priority = CallPriority.Normal)
+    {
+        if (connection.Cluster.IsKnown && connection.OpenAsync() is { IsCompletedSuccessfully: true, Result: var client })
+        {
+            RefreshCapabilities(client);
+            return new(new CallResult<IConnectionMultiplexer>(client));
+        }
+
+        return new(ConnectAndProbeSlotsAsync(deadline, priority));
+    }
+
+    private async Task<CallResult<IConnectionMultiplexer>> ConnectAndProbeSlotsAsync(TimeSpan deadline, CallPriority priority)
     {
         while (true)
         {
             var change = connection.NextChangeAsync();
-            try
-            {
-                var probedClient = await RunCoreAsync(
-                    call: deadline,
-                    send: (client, probeDeadline) => WaitForReplyAsync(_slotProbe.ProbeAsync(client), probeDeadline),
-                    deadline,
-                    script: null,
-                    needsClusterDetection: false).ConfigureAwait(false);
-                NativeDelete?.Refresh(probedClient);
-                return probedClient;
-            }
-            catch (StoreFailure failure) when (failure.MayHaveRun)
-            {
-                // The probe is safe to retry, and the caller's script hasn't been sent.
-                await PauseAsync(change, deadline).ConfigureAwait(false);
-                if (GetRemaining(deadline) <= MinAttemptTime)
-                    throw new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException);
-            }
+            var call = new RedisCall(script: null, getKeys: null, deadline) { OpensConnection = true, Priority = priority };
+            var result = await TryRunAsync(call, deadline, ProbeSlotsAsync).ConfigureAwait(false);
+            if (result.Failure is not { MayHaveRun: true } failure)
+                return result;
+
+            // The probe is safe to retry, and the caller's script hasn't been sent.
+            await PauseAfterBrokenCallAsync(change, deadline).ConfigureAwait(false);
+            if (GetRemaining(deadline) <= MinAttemptTime)
+                return new(new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException));
         }
     }
 
-    /// <summary>Waits until the connection is open. Unlike <see cref="OpenAsync"/>, this method doesn't wait for the Cluster detection.</summary>
-    private ValueTask<IConnectionMultiplexer> ConnectAsync(TimeSpan deadline)
+    private async Task<IConnectionMultiplexer> ProbeSlotsAsync(IConnectionMultiplexer client, TimeSpan deadline)
     {
-        var opening = connection.OpenAsync();
-        if (!opening.IsCompletedSuccessfully)
-            return new(WaitForConnectionAsync(opening, deadline));
-        _slotProbe.Refresh(opening.Result);
-        NativeDelete?.Refresh(opening.Result);
-        return new(opening.Result);
+        // Another call might have completed the detection while this one was waiting.
+        if (!connection.Cluster.IsKnown)
+            await WaitForReplyAsync(_slotProbe.ProbeAsync(client), deadline).ConfigureAwait(false);
+        NativeDelete?.Refresh(client);
+        return client;
     }
 
-    private async Task<IConnectionMultiplexer> WaitForConnectionAsync(Task<IConnectionMultiplexer> opening, TimeSpan deadline)
+    private void RefreshCapabilities(IConnectionMultiplexer client)
     {
-        var startedAt = clock.Now;
-        while (true)
+        _slotProbe.Refresh(client);
+        NativeDelete?.Refresh(client);
+    }
+
+    /// <summary>Makes an attempt after the connection has opened. A transient error is passed on, so that the call is retried.</summary>
+    private async Task<TReply> ConnectAndSendAsync<TState, TReply>(
+        Task<IConnectionMultiplexer> opening, TimeSpan deadline, TState state, Func<IConnectionMultiplexer, TState, Task<TReply>> send)
+    {
+        IConnectionMultiplexer client;
+        try
         {
-            var change = connection.NextChangeAsync();
-            string reason;
-            try
-            {
-                return await WaitForReplyAsync(opening, deadline).ConfigureAwait(false);
-            }
-            catch (TimeoutException error)
-            {
-                throw new StoreFailure(DescribeConnectTimeout(), mayHaveRun: false, error);
-            }
-            catch (Exception error) when (ServerErrors.IsTransient(error))
-            {
-                reason = HandleTransientError(error);
-                LastTransientError = reason;
-            }
-            catch (Exception error)
-            {
-                throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error)
-                {
-                    IsPermanent = error is ObjectDisposedException,
-                };
-            }
-
-            await PauseOrThrowIfOutOfTimeAsync(change, deadline, deadline - startedAt, reason).ConfigureAwait(false);
-            opening = connection.OpenAsync();
+            client = await WaitForReplyAsync(opening, deadline).ConfigureAwait(false);
         }
+        catch (TimeoutException error)
+        {
+            throw new StoreFailure(DescribeConnectTimeout(), mayHaveRun: false, error);
+        }
+        catch (Exception error) when (!ServerErrors.IsTransient(error))
+        {
+            throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error)
+            {
+                IsPermanent = error is ObjectDisposedException,
+            };
+        }
+
+        ThrowIfLate(clock.Now, deadline);
+        return await send(client, state).ConfigureAwait(false);
     }
 
     /// <summary>Returns the most specific known reason why the connection wasn't opened in time.</summary>

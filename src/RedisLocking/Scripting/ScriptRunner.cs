@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
@@ -18,10 +19,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// </summary>
     public const CommandFlags OnPrimary = CommandFlags.DemandMaster;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>The minimum time that an attempt needs. With less time left, it would probably time out, and it would be unknown whether it ran.</summary>
-    public static readonly TimeSpan MinAttemptTime = TimeSpan.FromMilliseconds(5);
+    /// <inheritdoc cref="GatedCall.MinAttemptTime"/>
+    public static readonly TimeSpan MinAttemptTime = GatedCall.MinAttemptTime;
 
     public RedisConnection Connection => connection;
 
@@ -46,111 +45,33 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Gets the reason why a Cluster isn't supported, or null if it's supported.</summary>
     public string? ClusterUnsupportedReason { get; init; }
 
-    /// <summary>Gets the transient error of the last attempt to connect or to run a script. It's reset to null when a reply arrives.</summary>
-    public string? LastTransientError { get; private set; }
-
     /// <summary>Runs a script, and retries transient errors until <paramref name="deadline"/>.</summary>
     /// <param name="script">The script.</param>
     /// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
     /// <param name="arguments">The script's arguments.</param>
     /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
-    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline)
+    public async Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline)
     {
-        var scriptCall = new ScriptCall(this, script, getKeys, arguments, deadline);
-        return RunAsync(scriptCall, static (client, call) => call.SendAsync(client), deadline, script);
+        var result = await TryRunAsync(new RedisCall(script, getKeys, deadline), arguments).ConfigureAwait(false);
+        return result.GetReply();
     }
+
+    /// <summary>Runs a call that has a script and keys, and retries transient errors until its deadline. Returns the reply or the failure.</summary>
+    public Task<CallResult<RedisResult>> TryRunAsync(RedisCall call, RedisValue[] arguments) =>
+        TryRunAsync(call, new ScriptCall(this, call, arguments), static (client, scriptCall) => scriptCall.SendAsync(client));
 
     /// <summary>Runs a script for which a duplicate or delayed call is harmless, and also retries it after a lost reply.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
     public Task<RedisResult> RunIdempotentAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline) =>
         LostReplyRetry.RunAsync(() => RunAsync(script, getKeys, arguments, deadline), clock, deadline);
 
-    /// <summary>
-    /// Runs an arbitrary call at most once. <paramref name="send"/> sends <paramref name="call"/> once per attempt, and error messages
-    /// refer to the files of <paramref name="script"/>.
-    /// </summary>
+    /// <summary>Runs a command without keys at most once. <paramref name="send"/> is called with <paramref name="state"/> for each attempt.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
-    public Task<TReply> RunAsync<TCall, TReply>(
-        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script = null) =>
-        RunCoreAsync(call, send, deadline, script, needsClusterDetection: true);
-
-    /// <summary>Sends a call, and retries it for as long as it definitely didn't run and there's time left.</summary>
-    /// <param name="call">The state that is passed to <paramref name="send"/>.</param>
-    /// <param name="send">Sends the call once.</param>
-    /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
-    /// <param name="script">The script whose files error messages refer to, or null.</param>
-    /// <param name="needsClusterDetection">
-    /// Whether to wait until it's known whether the server is a Cluster. This is false only for the probe that determines it.
-    /// </param>
-    private async Task<TReply> RunCoreAsync<TCall, TReply>(
-        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script, bool needsClusterDetection)
+    public async Task<TReply> RunAsync<TState, TReply>(TState state, Func<IConnectionMultiplexer, TState, Task<TReply>> send, TimeSpan deadline)
     {
-        var startedAt = clock.Now;
-        string? transientError = null;
-        while (true)
-        {
-            // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
-            var change = connection.NextChangeAsync();
-            var wasCluster = connection.Cluster.IsKnownToBeCluster;
-            try
-            {
-                IConnectionMultiplexer multiplexer;
-                if (needsClusterDetection)
-                    multiplexer = await OpenAsync(deadline).ConfigureAwait(false);
-                else
-                    multiplexer = await ConnectAsync(deadline).ConfigureAwait(false);
-
-                ThrowIfLate(clock.Now, deadline);
-                var reply = await send(multiplexer, call).ConfigureAwait(false);
-                OnReplyReceived();
-                return reply;
-            }
-            catch (Exception error) when (ServerErrors.IsTransient(error))
-            {
-                transientError = HandleTransientError(error, script);
-                LastTransientError = transientError;
-            }
-            catch (Exception error) when (!wasCluster && ServerErrors.IsCrossSlot(error))
-            {
-                // The error shows that the server has hash slots, so retry immediately with the keys for a Cluster.
-                connection.Cluster.SetResult(isCluster: true);
-                continue;
-            }
-            catch (Exception error)
-            {
-                var failure = ServerErrors.ToFailure(error, script);
-                if (failure.MayHaveRun)
-                    connection.OnNoReply();
-
-                // A broken client fails every call immediately, so callers that retry would spin without this pause.
-                var isClientBroken = failure.MayHaveRun && error is not (RedisException or TimeoutException);
-                if (isClientBroken)
-                    await PauseAsync(change, deadline).ConfigureAwait(false);
-
-                throw CreateFailure(error, failure, transientError);
-            }
-
-            await PauseOrThrowIfOutOfTimeAsync(change, deadline, deadline - startedAt, transientError).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Creates the failure that the caller receives for an error that isn't retried.</summary>
-    /// <param name="error">The exception of the last attempt.</param>
-    /// <param name="failure">The classification of <paramref name="error"/>.</param>
-    /// <param name="transientError">The transient error of a previous attempt, or null.</param>
-    private static StoreFailure CreateFailure(Exception error, StoreFailure failure, string? transientError)
-    {
-        // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
-        var isTimeoutOfRetry = error is TimeoutException && transientError is not null;
-        var reason = isTimeoutOfRetry ? $"{failure.Message}; before that, {transientError}" : failure.Message;
-        return new StoreFailure(reason, failure.MayHaveRun, error)
-        {
-            LockProblem = failure.LockProblem,
-            IsOtherKind = failure.IsOtherKind,
-            IsSessionOver = failure.IsSessionOver,
-            IsPermanent = failure.IsPermanent,
-        };
+        var result = await TryRunAsync(new RedisCall(script: null, getKeys: null, deadline), state, send).ConfigureAwait(false);
+        return result.GetReply();
     }
 
     /// <summary>Determines whether the server is a Cluster. The result is valid after <see cref="OpenAsync"/>.</summary>
@@ -184,9 +105,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         var knownCause = LastTransientError ?? connection.Diagnosis;
         return new StoreFailure(knownCause ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null);
     }
-
-    /// <summary>Called when a script has returned a reply.</summary>
-    public void OnReplyReceived() => LastTransientError = null;
 
     /// <summary>
     /// Sends a script through the main client, or through the spare client if the current thread is blocked in a synchronous call and that client is
@@ -307,34 +225,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    /// <summary>Starts a search for the primary if the call reached the wrong server, and returns a description of the error.</summary>
-    private string HandleTransientError(Exception error, RedisScript? script = null)
-    {
-        if (ServerErrors.IsWrongServer(error))
-            connection.SearchForPrimary();
-        return connection.Diagnosis ?? ServerErrors.Describe(error, script);
-    }
-
-    /// <summary>Waits for the retry delay, the deadline or the next connection change, whichever comes first.</summary>
-    private async Task PauseAsync(Task change, TimeSpan deadline)
-    {
-        var remaining = GetRemaining(deadline);
-        if (remaining <= TimeSpan.Zero)
-            return;
-
-        var delay = remaining < RetryDelay ? remaining : RetryDelay;
-        await Task.WhenAny(Task.Delay(delay, clock.Provider), change).ConfigureAwait(false);
-    }
-
-    /// <summary>Pauses before a retry. <paramref name="timeout"/> and <paramref name="reason"/> are used only for the error message.</summary>
-    /// <exception cref="StoreFailure">There's no time left for another attempt.</exception>
-    private async Task PauseOrThrowIfOutOfTimeAsync(Task change, TimeSpan deadline, TimeSpan timeout, string reason)
-    {
-        await PauseAsync(change, deadline).ConfigureAwait(false);
-        if (GetRemaining(deadline) <= MinAttemptTime)
-            throw new StoreFailure($"{reason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
-    }
-
     private TimeSpan GetRemaining(TimeSpan deadline)
     {
         var remaining = deadline - clock.Now;
@@ -346,13 +236,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         (object[])[script.Text, keys.Length, .. keys.Cast<object>(), .. arguments.Cast<object>()];
 
     /// <summary>Contains the state of a script call, so that the delegate that sends it needs no closure.</summary>
-    private readonly record struct ScriptCall(
-        ScriptRunner Runner, RedisScript Script, Func<bool, RedisKey[]> GetKeys, RedisValue[] Arguments, TimeSpan Deadline)
+    private readonly record struct ScriptCall(ScriptRunner Runner, RedisCall Call, RedisValue[] Arguments)
     {
         public Task<RedisResult> SendAsync(IConnectionMultiplexer client)
         {
-            var scriptKeys = GetKeys(Runner.IsCluster());
-            return Runner.SendFromThisThreadAsync(client, Script, scriptKeys, Arguments, Deadline);
+            var scriptKeys = Call.GetKeys!(Runner.IsCluster());
+            return Runner.SendFromThisThreadAsync(client, Call.Script!, scriptKeys, Arguments, Call.Deadline);
         }
     }
 }

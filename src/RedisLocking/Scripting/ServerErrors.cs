@@ -27,7 +27,9 @@ internal static partial class ServerErrors
 
     // The server will accept the script later. LOADING must not start a search for the primary: the client sends PING during the search, and
     // closes the connection if the reply is LOADING.
-    private static readonly string[] BusyCodes = ["TRYAGAIN ", "BUSY ", "LOADING "];
+    private static readonly string[] BusyCodes = ["BUSY ", "LOADING "];
+
+    private static readonly string[] MigrationCodes = ["TRYAGAIN ", "ASK "];
 
     // The client's own messages for a MOVED or an ASK that it could not follow.
     private static readonly string[] UnfollowedRedirectPrefixes = ["Endpoint ", "Key has MOVED ", "The server redirected "];
@@ -91,8 +93,15 @@ internal static partial class ServerErrors
     /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot or isn't a
     /// primary, or there is no connection.
     /// </summary>
-    public static bool IsTransient(Exception error) =>
-        IsWrongServer(error) || (error is RedisServerException && BusyCodes.Any(code => HasErrorCode(error, code)));
+    public static bool IsTransient(Exception error) => IsWrongServer(error) || IsServerBusy(error) || IsSlotMigrating(error);
+
+    /// <summary>Determines whether the server runs no commands, because it's loading its data or running a slow script.</summary>
+    public static bool IsServerBusy(Exception error) => error is RedisServerException && BusyCodes.Any(code => HasErrorCode(error, code));
+
+    public static bool IsSlotMigrating(Exception error) => error is RedisServerException && MigrationCodes.Any(code => HasErrorCode(error, code));
+
+    /// <summary>Determines whether an error was caused by a reply, which proves that a server is reachable.</summary>
+    public static bool IsReply(Exception error) => error is RedisServerException || IsUnfollowedRedirect(error);
 
     /// <summary>Determines whether the script didn't run but might succeed on another server that was promoted or now owns the slot.</summary>
     public static bool IsWrongServer(Exception error) => error switch

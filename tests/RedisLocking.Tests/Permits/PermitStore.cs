@@ -81,8 +81,11 @@ internal sealed class PermitStore : IAsyncDisposable
     /// <summary>Renews the lease. Returns 1 if it's still held, or 0 otherwise.</summary>
     public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, TokenCount: 0));
 
-    public Task<AcquireReply> PollAsync(string id, bool joins = true) =>
-        _store.PollAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, joins, _clock.Now + Deadline);
+    public async Task<AcquireReply> PollAsync(string id, bool joins = true)
+    {
+        var result = await _store.PollAsync(new PollRequest(Keys, id, TimeSpan.FromSeconds(60), TokenCount: 1, joins, _clock.Now + Deadline));
+        return result.GetReply();
+    }
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 

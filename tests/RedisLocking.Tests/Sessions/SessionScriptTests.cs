@@ -170,8 +170,11 @@ public sealed class SessionScriptTests : IAsyncLifetime
     private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) =>
         Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
 
-    private Task<AcquireReply> PollAsync(LockStore store, string id, bool joins = true) =>
-        store.PollAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + TestTimeouts.ServerCall);
+    private async Task<AcquireReply> PollAsync(LockStore store, string id, bool joins = true)
+    {
+        var result = await store.PollAsync(new PollRequest(_keys, id, Ttl, TokenCount: 1, joins, _clock.Now + TestTimeouts.ServerCall));
+        return result.GetReply();
+    }
 
     private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, LocalId, Ttl, tokens: 1, _clock.Now + TestTimeouts.ServerCall)).Token;
 }

@@ -330,8 +330,11 @@ public sealed class PollScriptTests : IAsyncLifetime
 
     private static string CreateId(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
 
-    private Task<AcquireReply> PollAsync(string id, bool joins, int tokens = 1) =>
-        _store.PollAsync(_keys, id, Ttl, tokens, joins, _clock.Now + TestTimeouts.ServerCall);
+    private async Task<AcquireReply> PollAsync(string id, bool joins, int tokens = 1)
+    {
+        var result = await _store.PollAsync(new PollRequest(_keys, id, Ttl, tokens, joins, _clock.Now + TestTimeouts.ServerCall));
+        return result.GetReply();
+    }
 
     private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, HolderId, "PX", "60000");
 

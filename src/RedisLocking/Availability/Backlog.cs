@@ -1,0 +1,37 @@
+namespace RedisLocking.Availability;
+
+/// <summary>Contains the calls that wait for one server. The gate of <see cref="ServerAvailability"/> guards this class.</summary>
+internal sealed class Backlog
+{
+    private readonly LinkedList<HeldCall>[] _byPriority = Array.ConvertAll(Enum.GetValues<CallPriority>(), static _ => new LinkedList<HeldCall>());
+
+    public bool IsEmpty => Array.TrueForAll(_byPriority, static calls => calls.Count == 0);
+
+    public bool Contains(CallPriority priority) => _byPriority[(int)priority].Count > 0;
+
+    public void Add(HeldCall held) => _byPriority[(int)held.Call.Priority].AddLast(held.Node);
+
+    /// <summary>
+    /// Returns the calls that have enough time left for an attempt, by priority and then by arrival. The current call can be resumed during the
+    /// enumeration.
+    /// </summary>
+    public IEnumerable<HeldCall> GetSendable(TimeSpan now)
+    {
+        foreach (var calls in _byPriority)
+        {
+            for (var node = calls.First; node is not null;)
+            {
+                var held = node.Value;
+                node = node.Next;
+                if (held.Call.Deadline - now > GatedCall.MinAttemptTime)
+                    yield return held;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the next probe, or null if no call can be sent. The calls of the highest priority take turns, so that a call that always fails doesn't
+    /// block the others. The call with the most time left is preferred, because it's the most likely to receive its reply.
+    /// </summary>
+    public HeldCall? FindProbe(TimeSpan now) => GetSendable(now).MinBy(static held => (held.Call.Priority, held.Call.FailureCount, -held.Call.Deadline));
+}
