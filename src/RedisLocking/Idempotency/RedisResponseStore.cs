@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
@@ -23,6 +24,9 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     private readonly RedisScript _acquireScript = LoadAcquire(holdOff);
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
     private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
+
+    // The calls that timed out. A retry with the same response continues such a call, so that a stalled server receives no second copy.
+    private readonly ConditionalWeakTable<AnswerToKeep, ResentCall> _unconfirmedCalls = [];
     private long _callCount;
 
     /// <summary>Creates a policy that retries while Redis is unavailable, but not if Redis rejects the call or the provider is being disposed.</summary>
@@ -43,13 +47,14 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     public async ValueTask<AnswerRecord> BeginAsync(
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
-        var record = await RunAsync(BeginScript, name, [token.Value, request, RecordFormat.ToMilliseconds(keepFor)], cancellationToken).ConfigureAwait(false);
+        RedisValue[] arguments = [token.Value, request, RecordFormat.ToMilliseconds(keepFor)];
+        var record = await RunAsync(CreateCall(BeginScript, name), name, arguments, cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record)!;
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
-        var record = await RunAsync(FindScript, name, [], cancellationToken).ConfigureAwait(false);
+        var record = await RunAsync(CreateCall(FindScript, name), name, [], cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record);
     }
 
@@ -61,8 +66,18 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
         // the previous call.
         var callNumber = Interlocked.Increment(ref _callCount);
         RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, callNumber];
-        var reply = await RunAsync(StoreScript, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
-        return (long)reply == 1;
+        _unconfirmedCalls.Remove(answer, out var previousCall);
+        var call = previousCall is { IsInFlight: true } ? previousCall : CreateCall(StoreScript, answer.Name);
+        try
+        {
+            var reply = await RunAsync(call, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
+            return (long)reply == 1;
+        }
+        catch (LockUnavailableException)
+        {
+            _unconfirmedCalls.AddOrUpdate(answer, call);
+            throw;
+        }
     }
 
     private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
@@ -71,13 +86,13 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     // slots. It also requires a regular mutex of this provider without ShareHeld, because that option can return a lease that is already held.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
-    private RedisKey GetKey(LockName name) => runner.Keys.ForLock(name).Response;
+    private ResentCall CreateCall(RedisScript script, LockName name) => _resender.CreateCall(script, runner.Keys.ForLock(name).Response);
 
-    private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
+    private static async Task<RedisResult> RunAsync(ResentCall call, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         try
         {
-            return await _resender.CreateCall(script, GetKey(name)).RunAsync(arguments, cancellationToken).ConfigureAwait(false);
+            return await call.RunAsync(arguments, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {

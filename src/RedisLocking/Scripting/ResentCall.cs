@@ -14,6 +14,9 @@ namespace RedisLocking.Scripting;
 /// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
 internal sealed class ResentCall(ScriptResender resender, RedisScript script, Func<bool, RedisKey[]> getKeys)
 {
+    // The total size of the arguments above which a call is large. Redis reads from a connection in chunks of this size.
+    private const int MaxSmallCallBytes = 16 * 1024;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ScriptRunner _runner = resender.Runner;
@@ -26,8 +29,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private TimeSpan _waitsUntil;
 
     /// <summary>
-    /// Gets a value indicating whether the call is large. A large call isn't sent again through the same client while a copy is in flight, because
-    /// each copy would use a lot of memory in Redis.
+    /// Gets a value indicating whether the call is treated as large regardless of its arguments. A large call isn't sent again through the same client
+    /// while a copy is in flight, because a stalled server would keep every copy in its memory.
     /// </summary>
     public bool IsLarge { get; init; }
 
@@ -132,7 +135,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         var until = Min(Now + resender.AttemptTimeout, deadline);
         _waitsUntil = until;
         DiscardUnusableCopies(client);
-        if (IsCopyDue())
+        if (IsCopyDue(arguments))
             Send(client, arguments, until, isScriptUnknown: false);
         while (true)
         {
@@ -149,11 +152,13 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
     }
 
-    private bool IsCopyDue()
+    private bool IsCopyDue(RedisValue[] arguments)
     {
         if (_copies.Count == 0)
             return true;
-        if (IsLarge || Now < _nextCopyAt)
+
+        var isLarge = IsLarge || arguments.Sum(static argument => argument.Length()) > MaxSmallCallBytes;
+        if (isLarge || Now < _nextCopyAt)
             return false;
 
         var hasUnreadReply = _copies.Exists(copy => copy.IsCompleted);
