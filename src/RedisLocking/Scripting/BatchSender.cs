@@ -88,9 +88,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         catch (Exception error) when (script.RunsInBackground && ServerErrors.IsUnknownScript(error))
         {
             // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
-            runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
-            var evalArguments = ScriptRunner.GetEvalArguments(script.Script, batch.Keys, batch.Arguments);
-            return new(await new ReaderAwaitable(database.ExecuteAsync("EVAL", evalArguments, ScriptRunner.OnPrimary)));
+            return new(await SendWithScriptText(database, batch.Keys, batch.Arguments, batch.Deadline));
         }
         catch (Exception error) when (CanRetry(error))
         {
@@ -165,14 +163,29 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         // Copy the keys and arguments, because the batch is reused after the first reply, and the other client might not have sent its call yet.
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
+        var deadline = batch.Deadline;
         var call = EvaluateAsync(database, keys, arguments);
-        var firstReply = HedgedCall.RunAsync(call, SendCopy, runner.Clock, batch.Deadline);
+        var firstReply = HedgedCall.RunAsync(call, SendCopy, runner.Clock, deadline);
         return new ReaderAwaitable(firstReply);
 
-        Task<RedisResult>? SendCopy()
+        Task<RedisResult>? SendCopy() => spare.ConnectedClient is { } client ? SendCopyAsync(client.GetDatabase(), keys, arguments, deadline) : null;
+    }
+
+    private async Task<RedisResult> SendCopyAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    {
+        try
         {
-            var spareDatabase = spare.ConnectedClient?.GetDatabase();
-            return spareDatabase?.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary);
+            return await new ReaderAwaitable(EvaluateAsync(database, keys, arguments));
         }
+        catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
+        {
+            return await SendWithScriptText(database, keys, arguments, deadline);
+        }
+    }
+
+    private ReaderAwaitable SendWithScriptText(IDatabase database, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    {
+        runner.ThrowIfLate(runner.Clock.Now, deadline);
+        return new ReaderAwaitable(database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary));
     }
 }
