@@ -37,6 +37,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private readonly PrimarySearch _search;
     private readonly bool _ownsClient;
     private Task<IConnectionMultiplexer>? _opening;
+    private volatile Task? _firstOpening;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasFailed;
     private volatile bool _disposed;
@@ -71,6 +72,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
                 return Task.FromException<IConnectionMultiplexer>(new ObjectDisposedException(GetType().FullName));
             if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
                 _opening = OpenOnceAsync();
+            _firstOpening ??= _opening;
             return _opening;
         }
     }
@@ -80,6 +82,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     /// <summary>Gets a value indicating whether a client has ever been connected.</summary>
     public bool WasConnected { get; private set; }
+
+    /// <summary>
+    /// Gets a value indicating whether the first attempt to connect has failed, and no client has connected since. A configuration error is then more
+    /// likely than an outage.
+    /// </summary>
+    public bool WasNeverReachable => _firstOpening is { IsCompleted: true } && !WasConnected;
 
     /// <summary>Returns a task that completes the next time that a connection is opened, restored, reconfigured or lost.</summary>
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;

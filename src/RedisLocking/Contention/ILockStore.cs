@@ -12,8 +12,8 @@ internal interface ILockStore
     /// <summary>Gets the timeout of a call.</summary>
     TimeSpan OperationDeadline { get; }
 
-    /// <summary>Gets whether the store has ever been connected.</summary>
-    bool WasConnected { get; }
+    /// <summary>Gets whether the first attempt to connect has failed, and the store hasn't been connected since.</summary>
+    bool WasNeverReachable { get; }
 
     /// <summary>Gets whether an acquisition remains valid if its reply is lost, so that the outcome can be queried by the lease ID.</summary>
     bool CanRecoverLostReplies { get; }

@@ -105,7 +105,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// </summary>
     /// <param name="failure">The failure.</param>
     /// <param name="outage">The time since the first call failed.</param>
-    public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && store.WasConnected && outage < services.MaxOutage;
+    public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && !store.WasNeverReachable && outage < services.MaxOutage;
 
     /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
     public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);

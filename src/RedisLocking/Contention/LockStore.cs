@@ -69,7 +69,7 @@ internal sealed class LockStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
-    public bool WasConnected => _runner.Connection.WasConnected;
+    public bool WasNeverReachable => _runner.Connection.WasNeverReachable;
 
     // If scripts aren't allowed to run INFO, the client verifies the server's identity itself after each acquisition. That check is missing for an
     // acquisition whose reply was lost, so such an acquisition must not be used.

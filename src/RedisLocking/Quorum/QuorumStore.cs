@@ -55,7 +55,7 @@ internal sealed class QuorumStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
-    public bool WasConnected => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
+    public bool WasNeverReachable => _servers.Count(server => !server.Connection.WasNeverReachable) <= _servers.Count / 2;
 
     // A failed attempt releases the lock on every server that might have granted it, so after a lost reply, there's no acquisition to recover.
     public bool CanRecoverLostReplies => false;
