@@ -21,7 +21,7 @@ internal partial class LockCoordinator
         }
     }
 
-    /// <summary>Sends the next keep-alive or poll. Called when the queue entry's timer is due.</summary>
+    /// <summary>Sends the next keep-alive, poll or retry. Called when the queue entry's timer is due.</summary>
     public void OnQueueEntryDue(QueueEntry queueEntry)
     {
         Step step;
@@ -29,7 +29,13 @@ internal partial class LockCoordinator
         {
             if (_queueEntry != queueEntry)
                 return;
-            step = queueEntry.Join == JoinState.NotSent ? RetryJoin_NeedsGate() : KeepAliveOrPoll_NeedsGate();
+
+            if (queueEntry.Join != JoinState.NotSent)
+                step = KeepAliveOrPoll_NeedsGate();
+            else if (OutageFailure is { LacksReplicas: true })
+                step = Step.WaitForReplicas(_id);
+            else
+                step = RetryJoin_NeedsGate();
         }
 
         Execute(step);

@@ -101,8 +101,7 @@ internal partial class LockCoordinator
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
         _entry = null;
-        var keepsWaiting = CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt);
-        if (keepsWaiting)
+        if (HasWaiterForOutage_NeedsGate(failure))
         {
             var queueEntry = CreateQueueEntry_NeedsGate(inFront: false);
             queueEntry.OnJoinFailed(failure);
@@ -139,6 +138,9 @@ internal partial class LockCoordinator
         var step = LeaveIfNoWaiters_NeedsGate();
         return step with { RejectedWaiters = failed, Failure = failure };
     }
+
+    /// <summary>Returns whether any caller keeps waiting after <paramref name="failure"/>.</summary>
+    private bool HasWaiterForOutage_NeedsGate(StoreFailure failure) => CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt);
 
     /// <summary>Returns whether callers that have time left keep waiting after <paramref name="failure"/>.</summary>
     protected bool CanWaitOut_NeedsGate(StoreFailure failure)

@@ -22,7 +22,7 @@ namespace RedisLocking.Contention;
 ///   If replicas must acknowledge an acquisition:
 ///                               enough replicas acknowledge
 ///   acquired ──► Acknowledging ────────────────────────────► Held
-///                     │ too few replicas: all local waiters fail
+///                     │ too few replicas, and no caller can wait for them
 ///                     └──► Releasing (Removed for an upgrade, which reverts to the reader)
 /// </code>
 /// <para>

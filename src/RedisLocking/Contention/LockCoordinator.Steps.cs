@@ -75,39 +75,6 @@ internal partial class LockCoordinator
         Execute(step);
     }
 
-    private async Task AcknowledgeAsync(LockEntry entry, string? handoffKind)
-    {
-        StoreFailure? failure = null;
-        try
-        {
-            await _kind.Acks!.WaitAsync(Keys.Lock, entry.Id).ConfigureAwait(false);
-        }
-        catch (StoreFailure error)
-        {
-            failure = error;
-        }
-
-        Step step;
-        lock (_stripe.Gate)
-            step = ApplyAcknowledgment_NeedsGate(entry, handoffKind, failure);
-        Execute(step);
-    }
-
-    private Step ApplyAcknowledgment_NeedsGate(LockEntry entry, string? handoffKind, StoreFailure? failure)
-    {
-        // The entry might have expired while the replicas were acknowledging it.
-        if (entry.IsInvalid)
-            return FailLateGrant_NeedsGate();
-        if (failure is null)
-            return AcceptGrant_NeedsGate(entry, handoffKind);
-        if (!failure.IsPermanent)
-            return FailAttempt_NeedsGate(failure);
-
-        // Too few replicas are known to have the lock, and waiting wouldn't help, so no caller can use it.
-        var release = ReleaseUnused_NeedsGate(entry);
-        return FailWaiters_NeedsGate(failure, release);
-    }
-
     /// <summary>Runs the step that a transition has returned. The gate must not be held.</summary>
     public virtual void Execute(Step step)
     {
@@ -150,6 +117,9 @@ internal partial class LockCoordinator
                 break;
             case Step.StepAction.Acknowledge:
                 _ = AcknowledgeAsync(step.Entry!, step.HandoffKind);
+                break;
+            case Step.StepAction.WaitForReplicas:
+                _ = WaitForReplicasAsync(step.LeaseId!);
                 break;
             case Step.StepAction.DeliverLease:
                 DeliverLease(step);

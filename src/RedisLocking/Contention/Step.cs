@@ -50,6 +50,9 @@ internal readonly record struct Step
         /// <summary>Waits for replicas to acknowledge the acquisition.</summary>
         Acknowledge,
 
+        /// <summary>Waits without the lock until enough replicas respond again.</summary>
+        WaitForReplicas,
+
         /// <summary>Completes the wait of a caller with a new lease.</summary>
         DeliverLease,
 
@@ -116,6 +119,8 @@ internal readonly record struct Step
     public static Step LeaveWithRetries(string leaseId) => new() { Action = StepAction.LeaveWithRetries, LeaseId = leaseId };
 
     public static Step Acknowledge(LockEntry entry, string? handoffKind) => new() { Action = StepAction.Acknowledge, Entry = entry, HandoffKind = handoffKind };
+
+    public static Step WaitForReplicas(string leaseId) => new() { Action = StepAction.WaitForReplicas, LeaseId = leaseId };
 
     public static Step DeliverLease(LockEntry entry, RedisLease lease, Waiter waiter, string? handoffKind, TaskCompletionSource<bool>? releaseResult) =>
         new() { Action = StepAction.DeliverLease, Entry = entry, Lease = lease, Waiter = waiter, HandoffKind = handoffKind, ReleaseResult = releaseResult };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Availability;
 using RedisLocking.Connections;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -49,11 +50,23 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         if (!acknowledgment.IsHeld)
             throw CreateFailure("the server whose replicas were checked does not have the lease");
         if (acknowledgment.Replicas < _requiredReplicas)
-        {
-            throw CreateFailure(string.Create(
-                CultureInfo.InvariantCulture,
-                $"only {acknowledgment.Replicas} of {_requiredReplicas} {FailurePhrases.Unacknowledged} {_waitMilliseconds} ms"));
-        }
+            throw CreateFailure(DescribeShortage(acknowledgment.Replicas));
+    }
+
+    /// <summary>
+    /// Waits until enough replicas of a lock's primary acknowledge writes again, without holding the lock. Returns false if they don't before the
+    /// deadline. As in any outage, only one of the waiting calls at a time probes the server.
+    /// </summary>
+    /// <param name="lockKey">The key of the lock.</param>
+    /// <param name="deadline">The deadline.</param>
+    /// <param name="isNeeded">Returns false to stop waiting.</param>
+    public async Task<bool> WaitForReplicasAsync(string lockKey, TimeSpan deadline, Func<bool> isNeeded)
+    {
+        var call = new RedisCall(ConfirmScript, _ => [lockKey], deadline) { Priority = CallPriority.WaiterRetry, IsNeeded = isNeeded };
+        var result = await _runner.TryRunAsync(call, new PendingGrant(lockKey, LeaseId: "", deadline), ProbeAsync).ConfigureAwait(false);
+
+        // The next acquisition reports a permanent error.
+        return result.Failure is null or { IsPermanent: true };
     }
 
     public void Dispose() => _runner.Connection.Dispose();
@@ -78,6 +91,18 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             }
         }
     }
+
+    private async Task<int> ProbeAsync(IConnectionMultiplexer client, PendingGrant emptyGrant)
+    {
+        var acknowledgment = await JoinRoundAsync(client, emptyGrant).ConfigureAwait(false);
+        var replicas = acknowledgment?.Replicas ?? 0;
+        if (replicas < _requiredReplicas)
+            throw new MissingReplicasException(DescribeShortage(replicas));
+        return replicas;
+    }
+
+    private string DescribeShortage(int replicas) =>
+        string.Create(CultureInfo.InvariantCulture, $"only {replicas} of {_requiredReplicas} {FailurePhrases.Unacknowledged} {_waitMilliseconds} ms");
 
     private async Task<Acknowledgment?> JoinRoundAsync(IConnectionMultiplexer client, PendingGrant grant)
     {
@@ -174,7 +199,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         new($"it was granted, but released again, because {reason}", mayHaveRun: true, failure)
         {
             LockProblem = $"was granted, but released again, because {reason}",
-            IsPermanent = failure?.IsPermanent ?? true,
+            LacksReplicas = failure is null,
+            IsPermanent = failure is { IsPermanent: true },
         };
 
     /// <summary>Represents a lock that the primary has granted, and that replicas must still acknowledge.</summary>

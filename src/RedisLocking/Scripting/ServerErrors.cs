@@ -90,10 +90,10 @@ internal static partial class ServerErrors
     }
 
     /// <summary>
-    /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot or isn't a
-    /// primary, or there is no connection.
+    /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot, lacks replicas
+    /// or isn't a primary, or there is no connection.
     /// </summary>
-    public static bool IsTransient(Exception error) => IsWrongServer(error) || IsServerBusy(error) || IsSlotMigrating(error);
+    public static bool IsTransient(Exception error) => IsWrongServer(error) || IsServerBusy(error) || IsSlotMigrating(error) || error is MissingReplicasException;
 
     /// <summary>Determines whether the server runs no commands, because it's loading its data or running a slow script.</summary>
     public static bool IsServerBusy(Exception error) => error is RedisServerException && BusyCodes.Any(code => HasErrorCode(error, code));
@@ -101,7 +101,7 @@ internal static partial class ServerErrors
     public static bool IsSlotMigrating(Exception error) => error is RedisServerException && MigrationCodes.Any(code => HasErrorCode(error, code));
 
     /// <summary>Determines whether an error was caused by a reply, which proves that a server is reachable.</summary>
-    public static bool IsReply(Exception error) => error is RedisServerException || IsUnfollowedRedirect(error);
+    public static bool IsReply(Exception error) => error is RedisServerException or MissingReplicasException || IsUnfollowedRedirect(error);
 
     /// <summary>Determines whether the script didn't run but might succeed on another server that was promoted or now owns the slot.</summary>
     public static bool IsWrongServer(Exception error) => error switch
@@ -149,7 +149,7 @@ internal static partial class ServerErrors
     /// <summary>Describes an error, with advice if there is any. Script line numbers are translated to their source files.</summary>
     public static string Describe(Exception error, RedisScript? script = null) => error switch
     {
-        NoPrimaryException => error.Message,
+        NoPrimaryException or MissingReplicasException => error.Message,
         RedisCommandException => $"the Redis client rejected the call ({error.Message})",
         RedisConnectionException => $"there is no connection to Redis ({DescribeConnectionError(error.Message)})",
         _ => Describe(error.Message, script),

@@ -23,6 +23,9 @@ internal sealed class StoreFailure : Exception
     /// <summary>Gets a value indicating whether Redis reported that the call's session no longer exists.</summary>
     public bool IsSessionOver { get; init; }
 
+    /// <summary>Gets a value indicating whether too few replicas acknowledge writes, so that a retry should wait for them.</summary>
+    public bool LacksReplicas { get; init; }
+
     /// <summary>Gets a value indicating whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
     public bool IsPermanent { get; init; }
 
@@ -41,6 +44,7 @@ internal sealed class StoreFailure : Exception
         LockProblem = LockProblem,
         IsOtherKind = IsOtherKind,
         IsSessionOver = IsSessionOver,
+        LacksReplicas = LacksReplicas,
         IsPermanent = IsPermanent,
     };
 }
