@@ -93,9 +93,9 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         foreach (var batch in _inFlight)
         {
             // A batch that hasn't been sent yet might still be sent, so check each batch after the short grace period first. If that time has passed,
-            // check it when it's due to be abandoned.
+            // check it again soon, because calls that are added in the meantime share the timer and can be due before this batch is abandoned.
             var graceEnd = batch.Deadline + GracePeriod;
-            var batchCheck = graceEnd > now ? graceEnd : GetAbandonTime(batch);
+            var batchCheck = graceEnd > now ? graceEnd : now + GracePeriod;
             if (nextCheck is null || batchCheck < nextCheck)
                 nextCheck = batchCheck;
         }
