@@ -67,6 +67,8 @@ internal sealed partial class OutageLog(TimeProvider? time = null) : IDisposable
 
     private void CompleteInterval(EventKey key)
     {
+        // An injected clock can run all of its timers on one thread, where a slow logger would delay the loss of a lease.
+        using var critical = TimeCritical.Enter();
         long suppressedCount;
         long totalCount;
         bool hasRecovered;
