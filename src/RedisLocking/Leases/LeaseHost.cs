@@ -63,7 +63,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public int UnreleasedCount => Volatile.Read(ref _unreleasedCount);
 
     /// <summary>Returns the logger for a failed call. Failures of the store are summarized, but a problem with a specific lock is always logged.</summary>
-    public ILogger GetLogger(StoreFailure failure) => failure.LockProblem is null ? OutageLog.For(logger, failure) : logger;
+    public ILogger GetLogger(StoreFailure failure) => failure is { LockProblem: not null, IsPermanent: true } ? logger : OutageLog.For(logger, failure);
 
     /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
     public Task WaitForCleanupAsync(LockName name)
