@@ -22,6 +22,8 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     /// <summary>Gets the options before the reloaded login, the password file and the callback are applied.</summary>
     public ConfigurationOptions Options => options;
 
+    public FirstSockets FirstSockets { get; } = new();
+
     public bool CanCredentialsChange => credentials.CanChange;
 
     /// <summary>
@@ -78,6 +80,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     {
         var copy = clientOptions.Clone();
         copy.ConnectRetry = attempts ?? copy.ConnectRetry;
+        copy.BeforeSocketConnect += FirstSockets.OnConnecting;
         if (_needsResp3)
             copy.Protocol = RedisProtocol.Resp3;
         return ConnectionMultiplexer.ConnectAsync(copy);

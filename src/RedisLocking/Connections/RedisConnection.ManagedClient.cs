@@ -43,6 +43,9 @@ internal sealed partial class RedisConnection
     /// <summary>Gets the object that detects a demoted primary, or null if <see cref="HealthMonitor"/> is null.</summary>
     private RoleCheck? RoleCheck { get; init; }
 
+    /// <summary>Gets the first sockets of the client, or null if <see cref="HealthMonitor"/> is null.</summary>
+    private FirstSockets? FirstSockets { get; init; }
+
     /// <summary>Gets a function that returns the reason why a new client couldn't be configured or authenticated.</summary>
     private Func<string?> GetFailureReason { get; init; } = static () => null;
 
@@ -109,6 +112,7 @@ internal sealed partial class RedisConnection
             HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.TrySwitchTo(multiplexer), clock, logger),
             RoleCheck = new RoleCheck(() => connection.SearchForPrimary(), clock),
             Spare = new SpareClient(factory, clock),
+            FirstSockets = factory.FirstSockets,
             GetFailureReason = () => factory.FailureReason,
         };
         connection.WhenOpened(connection.HealthMonitor.OnOpened);

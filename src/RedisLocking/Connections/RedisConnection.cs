@@ -87,7 +87,15 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     /// Gets a value indicating whether the first attempt to connect has failed, and no client has connected since. A configuration error is then more
     /// likely than an outage.
     /// </summary>
-    public bool WasNeverReachable => _firstOpening is { IsCompleted: true } && !WasConnected;
+    public bool WasNeverReachable
+    {
+        get
+        {
+            // Read WasConnected last, because a successful attempt sets it just before it completes.
+            var isFirstAttemptOver = _firstOpening is { IsCompleted: true } || FirstSockets is { HaveFailed: true };
+            return isFirstAttemptOver && !WasConnected;
+        }
+    }
 
     /// <summary>Returns a task that completes the next time that a connection is opened, restored, reconfigured or lost.</summary>
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;
