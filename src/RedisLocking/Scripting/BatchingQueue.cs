@@ -70,7 +70,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         }
         catch (Exception error)
         {
-            result = new(HandleError(error));
+            result = new(HandleError(batch, error));
         }
 
         DeliverReplies(batch, result);
@@ -91,7 +91,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
             {
                 var failure = _runner.CreateTimeoutFailure(mayHaveRun: true);
                 if (batch.IsSent)
-                    _runner.OnTimedOut(batch.FirstLock, failure);
+                    _runner.OnNoReply(batch.FirstLock, failure, hasMissedDeadline: true);
                 batch.Fail(failure);
             }
         }
@@ -189,7 +189,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         }
         catch (Exception error)
         {
-            result = new(HandleError(error));
+            result = new(HandleError(batch, error));
         }
 
         List<BatchedCall>? late = null;
@@ -206,11 +206,15 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private static CallResult<byte[]?> ReadReplies(CallResult<RedisResult> result) =>
         result.Failure is { } failure ? new(failure) : new((byte[]?)result.GetReply());
 
-    private StoreFailure HandleError(Exception error)
+    private StoreFailure HandleError(ScriptBatch batch, Exception error)
     {
         var failure = ServerErrors.ToFailure(error, _script.Script);
         if (failure.MayHaveRun)
+        {
             _runner.Connection.OnNoReply();
+            _runner.OnNoReply(batch.FirstLock, failure, hasMissedDeadline: false);
+        }
+
         return failure;
     }
 

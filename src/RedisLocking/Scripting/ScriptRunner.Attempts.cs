@@ -81,13 +81,9 @@ internal sealed partial class ScriptRunner
             Availability.OnReply(_servers.Locate(lockKeys), call: null);
     }
 
-    /// <summary>Reports that a call that was passed directly to the client has reached its deadline.</summary>
-    public void OnTimedOut(LockKeys lockKeys, StoreFailure failure)
-    {
-        var server = _servers.Locate(lockKeys);
-        if (server != ServerId.Unknown)
-            Availability.OnFailure(server, call: null, AvailabilityState.Unresponsive, failure.Message);
-    }
+    /// <summary>Reports that a call that was passed directly to the client has lost its connection or reached its deadline.</summary>
+    public void OnNoReply(LockKeys lockKeys, StoreFailure failure, bool hasMissedDeadline) =>
+        ReportNoReply(_servers.Locate(lockKeys), call: null, failure, hasMissedDeadline);
 
     private static ServerAvailability CreateAvailability(RedisConnection connection, MonotonicClock clock)
     {
@@ -168,9 +164,18 @@ internal sealed partial class ScriptRunner
         var hasMissedDeadline = failure.InnerException is TimeoutException && GetRemaining(call.Deadline) <= MinAttemptTime;
         if (failure.IsPermanent)
             ReportReply(call);
-        else if (hasMissedDeadline && GetServer(call) != ServerId.Unknown)
-            Availability.OnFailure(GetServer(call), call, AvailabilityState.Unresponsive, failure.Message);
         else
+            ReportNoReply(GetServer(call), call, failure, hasMissedDeadline);
+    }
+
+    private void ReportNoReply(ServerId server, RedisCall? call, StoreFailure failure, bool hasMissedDeadline)
+    {
+        // If a call is redirected to a disconnected shard, the client queues it, and later fails it as if its connection had been reset.
+        if (_servers.IsDisconnectedShard(server))
+            Availability.OnFailure(server, call, AvailabilityState.Unreachable, failure.Message);
+        else if (hasMissedDeadline && server != ServerId.Unknown)
+            Availability.OnFailure(server, call, AvailabilityState.Unresponsive, failure.Message);
+        else if (call is not null)
             Availability.OnInconclusive(call);
     }
 

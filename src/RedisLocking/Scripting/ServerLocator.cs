@@ -33,6 +33,10 @@ internal sealed class ServerLocator(RedisConnection connection)
         return (server, affectsAllCalls ? AvailabilityState.Unreachable : AvailabilityState.Rejecting);
     }
 
+    /// <summary>Determines whether the server is a shard to which the client has no connection.</summary>
+    public bool IsDisconnectedShard(ServerId server) =>
+        IsCluster && Array.Exists(connection.Current?.GetServers() ?? [], node => !node.IsConnected && ServerId.ForShard(node.EndPoint) == server);
+
     private bool AffectsAllCalls(int? slot, Exception error)
     {
         // The client sends the calls for a disconnected shard to another node, so their errors are redirections.
@@ -58,11 +62,12 @@ internal sealed class ServerLocator(RedisConnection connection)
         if (slot is null || connection.Current is not { } client)
             return null;
 
-        // The map of a disconnected node might precede a failover.
+        // The map of a disconnected node might precede a failover. It's still needed, because newer maps omit a primary that has failed.
         var nodes = client.GetServers();
-        var source = Array.Find(nodes, static node => node is { IsConnected: true, ClusterConfiguration: not null })
-            ?? Array.Find(nodes, static node => node.ClusterConfiguration is not null);
-        var primary = source?.ClusterConfiguration?.GetBySlot(slot.Value)?.EndPoint;
+        var primary = nodes
+            .OrderByDescending(static node => node.IsConnected)
+            .Select(node => node.ClusterConfiguration?.GetBySlot(slot.Value)?.EndPoint)
+            .FirstOrDefault(static endPoint => endPoint is not null);
         return Array.Find(nodes, node => node.EndPoint.Equals(primary));
     }
 
