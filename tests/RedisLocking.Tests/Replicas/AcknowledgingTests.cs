@@ -99,7 +99,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
         await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         _servers.Replicas[0].Pause();
-        var first = await StartUnacknowledgedAcquireAsync(LongWait, locks: locks);
+        var first = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, locks: locks);
         var second = locks.Mutex("order:42").TryAcquireAsync().AsTask();
 
         _network.PassReplies();

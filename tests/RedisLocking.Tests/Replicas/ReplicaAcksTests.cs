@@ -114,7 +114,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Unacknowledged_handoff_fails_its_waiter_and_the_next_waiter_acquires_the_lock()
+    public async Task Unacknowledged_handoff_passes_to_the_next_waiter_and_the_first_one_keeps_waiting()
     {
         await using var holderLocks = Providers.Open(_servers.Primary);
         await using var nextWaiterLocks = Providers.Open(_servers.Primary);
@@ -128,8 +128,10 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
 
         await holder.ReleaseAsync().WithTestTimeout();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("of 2 replicas");
         await (await behind.WithTestTimeout()).DisposeAsync();
+        waiting.IsCompleted.ShouldBeFalse();
+        _servers.Replicas[0].Resume();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
         await _servers.UntilNoLockIsLeftAsync();
     }
 
