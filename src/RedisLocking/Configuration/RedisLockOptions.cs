@@ -109,8 +109,8 @@ public sealed class RedisLockOptions : IRedisOptions
     /// </summary>
     /// <value>Zero or more. The default is 15 s.</value>
     /// <remarks>
-    /// With zero, the wait fails as soon as an operation fails. Ignored until the provider has connected once. The value also limits how long an
-    /// idempotent request retries storing its response in Redis.
+    /// With zero, the wait fails as soon as an operation fails. If the first attempt to connect fails, the value is ignored until the provider has
+    /// connected. It also limits the wait for <see cref="ReplicaAcks"/>, and how long an idempotent request retries storing its response in Redis.
     /// </remarks>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
