@@ -124,6 +124,10 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
             if (call.TargetMethod.Name == "BuildServiceProvider" && !_setup.ResolvesSender(name))
                 return false;
 
+            // The rule can't determine whether a compiled project will reference the library.
+            if (MightBeUndetectedAtRunTime(call) && !MightHaveGuard(FindBehaviorInterface(call)!))
+                return false;
+
             return _setup.FollowsImmediateCall(name) || _setup.IsKnownToBeDeferredAt(name);
         }
 
@@ -141,7 +145,17 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
 
             return behavior.IsUnboundGenericType
                 ? project.References("RedisLocking.MediatR") && _setup.FollowsImmediateCall(name)
-                : _setup.MightBeDeferredAt(name) && MightHaveGuard(behavior);
+                : _setup.MightBeDeferredAt(name) && (MightHaveGuard(behavior) || MightBeUndetectedAtRunTime(call));
+        }
+
+        // If the project of a behavior class doesn't use the library, only a generic TryAdd call prevents the temporary behavior.
+        private static bool MightBeUndetectedAtRunTime(IInvocationOperation call)
+        {
+            if (call.TargetMethod.IsGenericMethod || FindBehaviorInterface(call)?.TypeArguments[0] is not INamedTypeSymbol { IsGenericType: false } request)
+                return false;
+
+            var isFromOtherProject = request.DeclaringSyntaxReferences.IsEmpty;
+            return isFromOtherProject && IsLockedRequest(request);
         }
 
         private bool DecoratesGuard(IInvocationOperation call, SyntaxNode name) =>

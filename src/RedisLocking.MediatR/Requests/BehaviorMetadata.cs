@@ -18,32 +18,19 @@ internal sealed class BehaviorMetadata(MetadataReader metadata)
         return GetRequests(ReadGenericTypes(interfaces)).Concat(ReadGenericTypes(baseTypes).Select(static type => type.FirstArgument));
     }
 
-    /// <summary>Returns the requests whose behavior interface the assembly might pass to a <c>TryAdd</c> method or to <c>Replace</c>.</summary>
-    public IEnumerable<string> GetConditionallyRegisteredRequests()
-    {
-        var serviceTypes = ReadFirstTypeArguments(TryAddMethods);
-
-        // These calls receive the service type as a descriptor or a Type object, so each one that the assembly creates is a candidate.
-        if (CallsNonGenericOverload("TryAdd", "Replace"))
-            serviceTypes = serviceTypes.Concat(ReadFirstTypeArguments("Transient", "Scoped", "Singleton"));
-        if (CallsNonGenericOverload(TryAddMethods))
-            serviceTypes = serviceTypes.Concat(ReadGenericTypes(GetRows(TableIndex.TypeSpec)));
-        return GetRequests(serviceTypes);
-    }
+    /// <summary>Returns the requests whose behavior interface is a type argument of a <c>TryAdd</c> call.</summary>
+    /// <remarks>The metadata doesn't reveal the arguments of the other overloads, and a wrong guess would remove a lock. RL0013 reports those calls.</remarks>
+    public IEnumerable<string> GetConditionallyRegisteredRequests() => GetRequests(ReadTryAddServiceTypes());
 
     private static IEnumerable<string> GetRequests(IEnumerable<GenericType> types) => types
         .Where(static type => type.Definition is "MediatR.IPipelineBehavior`2" or "MediatR.IStreamPipelineBehavior`2")
         .Select(static behavior => behavior.FirstArgument);
 
-    private bool CallsNonGenericOverload(params string[] methods) => metadata.MemberReferences
-        .Where(handle => IsRegistrationMethod(handle, methods))
-        .Select(handle => metadata.GetBlobReader(metadata.GetMemberReference(handle).Signature))
-        .Any(static signature => !signature.ReadSignatureHeader().IsGeneric);
-
-    private IEnumerable<GenericType> ReadFirstTypeArguments(params string[] methods)
+    private IEnumerable<GenericType> ReadTryAddServiceTypes()
     {
-        var calls = GetRows(TableIndex.MethodSpec).Select(handle => metadata.GetMethodSpecification((MethodSpecificationHandle)handle));
-        foreach (var call in calls.Where(call => IsRegistrationMethod(call.Method, methods)))
+        var rows = Enumerable.Range(1, metadata.GetTableRowCount(TableIndex.MethodSpec));
+        var calls = rows.Select(MetadataTokens.MethodSpecificationHandle).Select(metadata.GetMethodSpecification);
+        foreach (var call in calls.Where(call => IsTryAddMethod(call.Method)))
         {
             var signature = metadata.GetBlobReader(call.Signature);
             _ = signature.ReadSignatureHeader();
@@ -53,18 +40,15 @@ internal sealed class BehaviorMetadata(MetadataReader metadata)
         }
     }
 
-    private bool IsRegistrationMethod(EntityHandle handle, string[] methods)
+    private bool IsTryAddMethod(EntityHandle handle)
     {
         if (handle.Kind != HandleKind.MemberReference)
             return false;
 
         var method = metadata.GetMemberReference((MemberReferenceHandle)handle);
-        return methods.Contains(metadata.GetString(method.Name))
+        return TryAddMethods.Contains(metadata.GetString(method.Name))
             && GetFullName(method.Parent).StartsWith("Microsoft.Extensions.DependencyInjection.", StringComparison.Ordinal);
     }
-
-    private IEnumerable<EntityHandle> GetRows(TableIndex table) =>
-        Enumerable.Range(1, metadata.GetTableRowCount(table)).Select(row => MetadataTokens.EntityHandle(table, row));
 
     private IEnumerable<GenericType> ReadGenericTypes(IEnumerable<EntityHandle> types) => types
         .Where(static handle => handle.Kind == HandleKind.TypeSpecification)

@@ -24,7 +24,7 @@ internal sealed class ReferencedProjects
     /// <summary>Inspects the assemblies once, and loads those that might declare locked requests.</summary>
     public static ReferencedProjects Load() => Instance.Value;
 
-    /// <summary>Determines whether the request has a dedicated behavior class that might be registered with <c>TryAdd</c> or <c>Replace</c>.</summary>
+    /// <summary>Determines whether the request has a dedicated behavior class that is registered with a generic <c>TryAdd</c> method.</summary>
     public bool HasConditionalBehavior(Type request) =>
         _requestsWithBehaviorClass.Contains(request.FullName!) && _conditionallyRegisteredRequests.Contains(request.FullName!);
 

@@ -115,11 +115,32 @@ public sealed class BehaviorRegistrationTests
     }
 
     [Theory]
+    [InlineData("TryAddScoped(typeof(IPipelineBehavior<Refund, Unit>), typeof(Check))")]
+    [InlineData("TryAdd(ServiceDescriptor.Transient<IPipelineBehavior<Refund, Unit>, Check>())")]
+    public async Task RL0013_is_a_suggestion_for_a_non_generic_TryAdd_of_a_behavior_for_another_project(string registration)
+    {
+        var shop = CreateShop($"{AddMediatR} {AddLocks} services.{registration};") with
+        {
+            Contracts = """[RedisLocking.Locked("a")] public record Refund : MediatR.IRequest;""",
+            Types = Types + """
+                class Check : IPipelineBehavior<Refund, Unit>
+                {
+                    public Task<Unit> Handle(Refund request, RequestHandlerDelegate<Unit> next, CancellationToken ct) => next(ct);
+                }
+                """,
+        };
+
+        var diagnostic = (await shop.GetDiagnosticsAsync()).ShouldHaveSingleItem();
+
+        (diagnostic.Id, diagnostic.Severity).ShouldBe(("RL0013", DiagnosticSeverity.Info));
+    }
+
+    [Theory]
     [InlineData("TryAddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>()", AddLocks + AddModule)]
-    [InlineData("TryAddScoped(typeof(IPipelineBehavior<Orders.Refund, Unit>), typeof(Check))", AddLocks + AddModule)]
-    [InlineData("TryAdd(ServiceDescriptor.Transient<IPipelineBehavior<Orders.Refund, Unit>, Check>())", AddLocks + AddModule)]
+    [InlineData("TryAddEnumerable(ServiceDescriptor.Transient<IPipelineBehavior<Orders.Refund, Unit>, Check>())", AddLocks + AddModule)]
     [InlineData("TryAddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>()", AddModule + AddLocks + BuildEarly)]
     [InlineData("AddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>().TryAddScoped<Check>()", AddLocks + AddModule + BuildEarly)]
+    [InlineData("AddTransient<IPipelineBehavior<Orders.Refund, Unit>, Check>().TryAddScoped(typeof(Check))", AddLocks + AddModule + BuildEarly)]
     public async Task Behavior_from_a_project_without_the_library_runs_under_the_lock(string registration, string setup)
     {
         var shop = CreateShop(AddMediatR + setup, "Sales.Orders.Refund") with
