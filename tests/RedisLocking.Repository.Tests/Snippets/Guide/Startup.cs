@@ -16,7 +16,7 @@ internal static class Startup
         {
             Wait = TimeSpan.FromSeconds(10),       // How long a duplicate waits for the first request.
             RequireKey = true,                     // Rejects a request without a key.
-            KeepFor = TimeSpan.FromDays(3),        // How long responses are stored.
+            KeepFor = TimeSpan.FromDays(3),        // How long responses are stored, and use memory.
             KeepStatus = status => status < 400,   // Doesn't store 4xx responses.
         });
         #endregion
