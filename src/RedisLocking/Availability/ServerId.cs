@@ -3,12 +3,9 @@ using System.Net;
 namespace RedisLocking.Availability;
 
 /// <summary>Identifies a part of a Redis deployment that can fail independently of the others.</summary>
-internal readonly record struct ServerId
+/// <param name="Identity">A name, the address of a shard, or the number of a hash slot.</param>
+internal readonly record struct ServerId(object Identity)
 {
-    private readonly object _identity;
-
-    private ServerId(object identity) => _identity = identity;
-
     /// <summary>Gets the ID of the server that receives all calls of a connection.</summary>
     public static ServerId Primary { get; } = new(nameof(Primary));
 

@@ -165,10 +165,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var arguments = batch.Arguments.ToArray();
         var deadline = batch.Deadline;
         var call = EvaluateAsync(database, keys, arguments);
-        var firstReply = HedgedCall.RunAsync(call, SendCopy, runner.Clock, deadline);
+        var firstReply = HedgedCall.RunAsync(call, spare, SendCopy, runner.Clock, deadline);
         return new ReaderAwaitable(firstReply);
 
-        Task<RedisResult>? SendCopy() => spare.ConnectedClient is { } client ? SendCopyAsync(client.GetDatabase(), keys, arguments, deadline) : null;
+        Task<RedisResult> SendCopy(IConnectionMultiplexer client) => SendCopyAsync(client.GetDatabase(), keys, arguments, deadline);
     }
 
     private async Task<RedisResult> SendCopyAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)

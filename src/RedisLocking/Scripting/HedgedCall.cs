@@ -1,3 +1,4 @@
+using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 using StackExchange.Redis;
@@ -13,13 +14,15 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
     // The time to wait for a reply before the copy is sent. It's half of the minimum lease TTL, and longer than most round trips.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(50);
 
-    private readonly Func<Task<RedisResult>?> _sendCopy;
+    private readonly SpareClient _spare;
+    private readonly Func<IConnectionMultiplexer, Task<RedisResult>> _sendCopy;
     private readonly MonotonicClock _clock;
     private readonly TimeSpan _deadline;
     private readonly ITimer _timer;
 
-    private HedgedCall(Func<Task<RedisResult>?> sendCopy, MonotonicClock clock, TimeSpan deadline)
+    private HedgedCall(SpareClient spare, Func<IConnectionMultiplexer, Task<RedisResult>> sendCopy, MonotonicClock clock, TimeSpan deadline)
     {
+        _spare = spare;
         _sendCopy = sendCopy;
         _clock = clock;
         _deadline = deadline;
@@ -28,14 +31,16 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
 
     /// <summary>Returns the first reply to the call or to its hedged copy.</summary>
     /// <param name="call">The original call.</param>
-    /// <param name="sendCopy">Sends the copy, or returns null if there's no connection.</param>
+    /// <param name="spare">The second client. No copy is sent while it's disconnected.</param>
+    /// <param name="sendCopy">Sends the copy.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="deadline">The time after which no copy is sent.</param>
-    public static Task<RedisResult> RunAsync(Task<RedisResult> call, Func<Task<RedisResult>?> sendCopy, MonotonicClock clock, TimeSpan deadline)
+    public static Task<RedisResult> RunAsync(
+        Task<RedisResult> call, SpareClient spare, Func<IConnectionMultiplexer, Task<RedisResult>> sendCopy, MonotonicClock clock, TimeSpan deadline)
     {
         if (call.IsCompleted)
             return call;
-        var hedged = new HedgedCall(sendCopy, clock, deadline);
+        var hedged = new HedgedCall(spare, sendCopy, clock, deadline);
         hedged._timer.Change(HedgeDelay, Timeout.InfiniteTimeSpan);
         _ = hedged.AwaitOriginalAsync(call);
         return hedged.Task;
@@ -64,11 +69,10 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
             if (Task.IsCompleted || _clock.Now >= _deadline)
                 return;
 
-            var copy = _sendCopy();
-            if (copy is null)
+            if (_spare.ConnectedClient is not { } client)
                 return;
 
-            var reply = await new ReaderAwaitable(copy);
+            var reply = await new ReaderAwaitable(_sendCopy(client));
             TrySetResult(reply);
         }
         catch (Exception)

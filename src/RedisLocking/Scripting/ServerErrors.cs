@@ -93,7 +93,8 @@ internal static partial class ServerErrors
     /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot, lacks replicas
     /// or isn't a primary, or there is no connection.
     /// </summary>
-    public static bool IsTransient(Exception error) => IsWrongServer(error) || IsServerBusy(error) || IsSlotMigrating(error) || error is MissingReplicasException;
+    public static bool IsTransient(Exception error) =>
+        IsWrongServer(error) || IsServerBusy(error) || IsSlotMigrating(error) || error is MissingReplicasException;
 
     /// <summary>Determines whether the server runs no commands, because it's loading its data or running a slow script.</summary>
     public static bool IsServerBusy(Exception error) => error is RedisServerException && BusyCodes.Any(code => HasErrorCode(error, code));
