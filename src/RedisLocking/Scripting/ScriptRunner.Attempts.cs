@@ -36,7 +36,7 @@ internal sealed partial class ScriptRunner
         {
             var isAdmitted = await WaitForAdmissionAsync(call).ConfigureAwait(false);
             if (!isAdmitted)
-                return new(CreateOutageFailure(transientError ?? call.OutageReason!, call.Deadline - startedAt));
+                return new(CreateOutageFailure(connection.Diagnosis ?? transientError ?? call.OutageReason!, call.Deadline - startedAt));
 
             // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
             var change = connection.NextChangeAsync();
