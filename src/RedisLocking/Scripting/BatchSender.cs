@@ -16,11 +16,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     // Limits how long a resent batch delays its callers if the operation deadline is very long. Their releases and renewals are retried later.
     private static readonly TimeSpan MaxResendTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// Gets a value indicating whether a batch from the current thread must wait until the runner admits it. Waiting requires the thread pool, which
-    /// the first attempts of renewals and of blocked threads must not depend on.
-    /// </summary>
-    public bool MustWaitForAdmission => runner.Availability.HasOutage && !script.RunsInBackground && BlockedThread.Current is null;
+    /// <summary>Gets a value indicating whether a batch from the current thread must wait until the runner admits it.</summary>
+    public bool MustWaitForAdmission => runner.Availability.HasOutage && CanUseThreadPool;
+
+    // The first attempts and the timeouts of renewals and of blocked threads must not depend on the thread pool.
+    private bool CanUseThreadPool => !script.RunsInBackground && BlockedThread.Current is null;
 
     /// <summary>Sends a batch. Returns the reply, or the failure that the runner has reported. Other errors are thrown.</summary>
     /// <param name="batch">The batch.</param>
@@ -92,6 +92,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         }
         catch (Exception error) when (CanRetry(error))
         {
+            // The batch didn't run. If its timer expired before the runner reported that, each of its lease IDs would have to be swept.
+            if (CanUseThreadPool && ServerErrors.IsTransient(error))
+                batch.IsSent = false;
+
             // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
             return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
         }
