@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RedisLocking.Availability;
+using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Tests.Connections;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
@@ -26,11 +27,15 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     [InlineData(30, false)]
     [InlineData(300, false)]
     [InlineData(300, true)]
-    public async Task Ten_times_as_many_waiters_cause_no_more_probes_while_writes_are_rejected(int waiterCount, bool usesApplicationClient)
+    public async Task Ten_times_as_many_calls_cause_no_more_probes_while_writes_are_rejected(int callCount, bool usesApplicationClient)
     {
-        var locks = await OpenAsync(usesApplicationClient);
+        // No call reaches its deadline, because a call that timed out would cause another one to find out whether it ran.
+        var locks = await OpenAsync(usesApplicationClient, deadline: TimeSpan.FromMinutes(1));
+        await AcquireKeyAsync(locks, "warm-up").WithTestTimeout();
         await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
-        var waiters = await StartWaitersAsync(locks, waiterCount);
+        var callsBefore = _network.ScriptCalls;
+        var waiters = Task.WhenAll(Enumerable.Range(0, callCount).Select(index => AcquireKeyAsync(locks, $"payment:{index}")));
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= callsBefore + callCount, "each call was sent once");
 
         await AssertOnlyProbesAreSentAsync();
 
@@ -126,6 +131,14 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
         (await Server.CliAsync("INFO", "commandstats")).Text!.ShouldContain("cmdstat_evalsha:calls=2,");
     }
 
+    /// <summary>Acquires and releases the lock of an idempotency key, whose calls aren't batched.</summary>
+    private static async Task AcquireKeyAsync(RedisLockProvider locks, string key)
+    {
+        RecordToBegin[] records = [new(key, Request: new byte[] { 1 }, KeepFor: LongWait)];
+        var attempt = await ((ILockingResponseStore)locks.Answers).TryAcquireAsync(locks.Mutex(key), records, LongWait, CancellationToken.None);
+        await attempt.Lease.ShouldNotBeNull().DisposeAsync();
+    }
+
     /// <summary>Starts a waiter for each of many free locks, and waits until their first attempts have failed. Returns the task of all waiters.</summary>
     private static async Task<Task> StartWaitersAsync(RedisLockProvider locks, int count, CancellationToken cancellationToken = default)
     {
@@ -147,16 +160,16 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
         var stopwatch = Stopwatch.StartNew();
         var callsBefore = _network.ScriptCalls;
 
-        // Each waiter makes at least one new call in this time.
+        // With the default deadline, each waiter makes at least one new call in this time.
         await Task.Delay(1.5 * Deadline);
 
         var callCount = _network.ScriptCalls - callsBefore;
         callCount.ShouldBeLessThanOrEqualTo((long)(stopwatch.Elapsed / ServerOutage.ProbeInterval) + ExtraCalls);
     }
 
-    private async Task<RedisLockProvider> OpenAsync(bool usesApplicationClient = false)
+    private async Task<RedisLockProvider> OpenAsync(bool usesApplicationClient = false, TimeSpan? deadline = null)
     {
-        var options = new RedisLockOptions { OperationDeadline = Deadline, MaxOutage = LongWait };
+        var options = new RedisLockOptions { OperationDeadline = deadline ?? Deadline, MaxOutage = LongWait };
         RedisLockProvider locks;
         if (usesApplicationClient)
         {
