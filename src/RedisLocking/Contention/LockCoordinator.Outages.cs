@@ -132,11 +132,12 @@ internal partial class LockCoordinator
             return FailWaiters_NeedsGate(failure, leaveStep);
         }
 
+        var isFirstFailure = OutageFailure is null;
         _outage = new Outage(_outage?.Since ?? Now, failure);
         _queueEntry!.ScheduleRetry(Now);
         var failed = TakeOverdue_NeedsGate(failure);
         var step = LeaveIfNoWaiters_NeedsGate();
-        return step with { RejectedWaiters = failed, Failure = failure };
+        return step with { RejectedWaiters = failed, Failure = failure, StartsOutage = isFirstFailure && Waiters.Count > 0 };
     }
 
     /// <summary>Returns whether any caller keeps waiting after <paramref name="failure"/>.</summary>

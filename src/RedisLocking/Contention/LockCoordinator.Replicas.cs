@@ -54,7 +54,7 @@ internal partial class LockCoordinator
 
         // Redis doesn't have the new ID, so this step has no action.
         var outageStep = HandleOutage_NeedsGate(failure);
-        return AddRejections_NeedsGate(Step.Leave(entry.Id), outageStep.RejectedWaiters, failure);
+        return Step.Leave(entry.Id) with { RejectedWaiters = outageStep.RejectedWaiters, Failure = failure, StartsOutage = outageStep.StartsOutage };
     }
 
     /// <summary>Requests the lock again as soon as the replicas respond. If they don't within the timeout of a call, the outage continues.</summary>

@@ -136,6 +136,9 @@ internal partial class LockCoordinator
         if (_abandonedRequest is { } abandonedRequest)
             _ = CompleteIfCleanedUpAsync(abandonedRequest, leaveTask);
 
+        if (step is { StartsOutage: true, Failure: { } failure })
+            Host.GetLogger(failure).WaitingForRecovery(Name, failure.Message);
+
         // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
         // calls that were sent above.
         if (step.RejectedWaiters is { } rejected)

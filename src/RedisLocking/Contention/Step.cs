@@ -98,6 +98,9 @@ internal readonly record struct Step
     /// <summary>Gets the failure for the waiters in <see cref="RejectedWaiters"/>. If it's null, they receive a conflict.</summary>
     public StoreFailure? Failure { get; init; }
 
+    /// <summary>Gets whether callers start to wait for Redis to recover from <see cref="Failure"/>, which is then logged.</summary>
+    public bool StartsOutage { get; init; }
+
     /// <summary>Gets the holder's remaining TTL to report with a conflict, if it's known.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RedisLocking.Tests.Permits;
 using RedisLocking.TestSupport;
 
@@ -34,6 +35,27 @@ public sealed class ReplicaOutageTests : IAsyncLifetime
         _servers.Replicas[0].Resume();
 
         await Task.WhenAll(waiters).WithTestTimeout();
+    }
+
+    [Fact]
+    public async Task Paused_replica_is_logged_although_no_waiter_fails()
+    {
+        using var log = new RecordedLog(LogLevel.Warning);
+        var options = new RedisLockOptions
+        {
+            ConnectionString = _servers.Primary.ConnectionString,
+            ReplicaAcks = 2,
+            OperationDeadline = TestTimeouts.ServerCall,
+            MaxOutage = LongWait,
+        };
+        await using var locks = new RedisLockProvider(options, loggerFactory: log);
+        _servers.Replicas[0].Pause();
+
+        var waiting = locks.Mutex("order").AcquireAsync(LongWait).AsTask();
+
+        await Eventually.BecomesTrueAsync(() => log.Count("of 2 replicas") == 1, "the cause was logged");
+        _servers.Replicas[0].Resume();
+        await using var lease = await waiting.WithTestTimeout();
     }
 
     [Fact]
