@@ -149,12 +149,12 @@ internal sealed class BehaviorRegistrationAnalyzer : DiagnosticAnalyzer
         }
 
         // If the project of a behavior class doesn't use the library, only a generic TryAdd call prevents the temporary behavior.
-        private static bool MightBeUndetectedAtRunTime(IInvocationOperation call)
+        private bool MightBeUndetectedAtRunTime(IInvocationOperation call)
         {
             if (call.TargetMethod.IsGenericMethod || FindBehaviorInterface(call)?.TypeArguments[0] is not INamedTypeSymbol { IsGenericType: false } request)
                 return false;
 
-            var isFromOtherProject = request.DeclaringSyntaxReferences.IsEmpty;
+            var isFromOtherProject = !SymbolEqualityComparer.Default.Equals(request.ContainingAssembly, project.Assembly);
             return isFromOtherProject && IsLockedRequest(request);
         }
 
