@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
@@ -24,7 +24,7 @@ internal sealed class IdempotentEndpoints
     private readonly OnceFlag _storesChecked = new();
     private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
-    private readonly EndpointDataSource? _endpointDataSource;
+    private readonly ApplicationEndpoints _applicationEndpoints;
 
     public IdempotentEndpoints(
         IServiceProvider services,
@@ -32,8 +32,8 @@ internal sealed class IdempotentEndpoints
         IOptions<IdempotencyOptions> options,
         AnswerStoreCheck storeCheck,
         ILogger<IdempotentEndpoints> logger,
-        IHostEnvironment? host = null,
-        EndpointDataSource? endpointDataSource = null)
+        ApplicationEndpoints applicationEndpoints,
+        IHostEnvironment? host = null)
     {
         _services = services;
         _pages = pages;
@@ -41,7 +41,7 @@ internal sealed class IdempotentEndpoints
         _storeCheck = storeCheck;
         _logger = logger;
         _host = host;
-        _endpointDataSource = endpointDataSource;
+        _applicationEndpoints = applicationEndpoints;
         _readSettings = endpoint => FindEffectiveAttribute(endpoint.Metadata) is { } idempotent ? ReadSettings(endpoint, idempotent) : null;
     }
 
@@ -143,7 +143,7 @@ internal sealed class IdempotentEndpoints
     // replay the other's response.
     private EndpointIdentity Identify(Endpoint endpoint)
     {
-        var identity = new EndpointIdentity(Application, endpoint, _endpointDataSource?.Endpoints ?? []);
+        var identity = new EndpointIdentity(Application, endpoint, _applicationEndpoints.GetCurrentEndpoints());
         if (identity.HasIndistinguishableTwin)
             _logger.AmbiguousEndpoints(EndpointLocks.GetRawRoute(endpoint));
         return identity;

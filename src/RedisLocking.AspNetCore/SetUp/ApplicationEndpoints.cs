@@ -19,6 +19,12 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
     // The endpoints that were built at startup for a pipeline branch. Routing builds separate instances of them.
     private readonly HashSet<Endpoint> _branchCopies = [];
 
+    private readonly Dictionary<EndpointDataSource, PrebuiltEndpointDataSource> _prebuilt = [];
+    private List<EndpointDataSource> _startupSources = [];
+
+    // Equivalent to the application's composite source, except that it reuses the prebuilt endpoints. Disposing it would dispose the application's sources.
+    private EndpointDataSource? _startupComposite;
+
     /// <summary>Gets the endpoints of all sources. Empty until <see cref="Build"/> is called.</summary>
     public List<Endpoint> Endpoints { get; } = [];
 
@@ -43,6 +49,17 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         var routedSources = routeBuilder?.DataSources as IList<EndpointDataSource> ?? [];
         foreach (var source in sources)
             Endpoints.AddRange(BuildEndpoints(source, routedSources));
+
+        _startupSources = sources;
+        _startupComposite = new CompositeEndpointDataSource(sources.ConvertAll(ReusePrebuiltEndpoints));
+    }
+
+    /// <summary>Gets the current endpoints, in the order of the composite source. Minimal APIs are built again only if they changed after startup.</summary>
+    public IReadOnlyList<Endpoint> GetCurrentEndpoints()
+    {
+        var isUpToDate = GetSources().SequenceEqual(_startupSources) && _prebuilt.Values.All(static source => source.IsUpToDate);
+        var composite = isUpToDate ? _startupComposite : services.GetService<EndpointDataSource>();
+        return composite?.Endpoints ?? [];
     }
 
     /// <summary>Restores the original data sources. This method must run after the routing middleware is constructed.</summary>
@@ -72,6 +89,9 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
 
     private static IReadOnlyList<string> GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
 
+    private EndpointDataSource ReusePrebuiltEndpoints(EndpointDataSource source) =>
+        _prebuilt.TryGetValue(source, out var prebuilt) ? new DefaultEndpointDataSource(prebuilt.StartupEndpoints) : source;
+
     private IReadOnlyList<Endpoint> BuildEndpoints(EndpointDataSource source, IList<EndpointDataSource> routedSources)
     {
         if (PrebuiltEndpointDataSource.CanWrap(source))
@@ -87,6 +107,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
     private IReadOnlyList<Endpoint> PrebuildAndReplace(EndpointDataSource source, IList<EndpointDataSource> routedSources)
     {
         var prebuilt = new PrebuiltEndpointDataSource(source, services);
+        _prebuilt[source] = prebuilt;
         var index = routedSources.IndexOf(source);
         if (index >= 0)
         {

@@ -46,14 +46,16 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 
     public IReadOnlyList<Endpoint> StartupEndpoints { get; }
 
+    /// <summary>Gets a value indicating whether the source is known not to have changed since <see cref="StartupEndpoints"/> were built.</summary>
+    public bool IsUpToDate => CanCountRoutes && !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
+
     /// <summary>Gets <see cref="StartupEndpoints"/> on the first read, if they're up to date. Other reads build the endpoints again.</summary>
     public override IReadOnlyList<Endpoint> Endpoints
     {
         get
         {
             var wasRead = Interlocked.Exchange(ref _wasRead, true);
-            var isUpToDate = CanCountRoutes && !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
-            return !wasRead && isUpToDate ? StartupEndpoints : Build();
+            return !wasRead && IsUpToDate ? StartupEndpoints : Build();
         }
     }
 

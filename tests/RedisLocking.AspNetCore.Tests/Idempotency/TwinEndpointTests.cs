@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
@@ -88,6 +90,33 @@ public sealed class TwinEndpointTests : IDisposable
 
         (await before.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
         (await after.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+    }
+
+    // Released versions derive the names of stored records from the endpoints of the composite source.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Twin_names_match_the_composite_endpoint_source(bool mapsTwinAfterStartup)
+    {
+        RouteGroupBuilder group = null!;
+        await using var app = await StartAsync(
+            app =>
+            {
+                group = app.MapGroup("/api");
+                group.MapPost("/events", [Idempotent] () => "first");
+                app.MapPost("/api/events", [Idempotent] () => "second").WithOrder(1);
+                app.MapPost("/api/events", Run).RequireIdempotency().RequireHost("billing.test").WithName("Billing");
+            },
+            "shop");
+        if (mapsTwinAfterStartup)
+            group.MapPost("/events", [Idempotent] () => "late").WithOrder(2);
+
+        var endpoints = app.Services.GetRequiredService<EndpointDataSource>().Endpoints;
+        var settings = app.Services.GetRequiredService<IdempotentEndpoints>();
+        var scopes = endpoints.Select(endpoint => settings.Find(endpoint)!.Identity.Value.RecordScope).ToList();
+
+        scopes.ShouldBe(endpoints.Select(endpoint => new EndpointIdentity("shop", endpoint, endpoints).RecordScope));
+        scopes.Distinct().Count().ShouldBe(mapsTwinAfterStartup ? 4 : 3);
     }
 
     // Requests wait for the key, because the previous request's release might still be in progress.

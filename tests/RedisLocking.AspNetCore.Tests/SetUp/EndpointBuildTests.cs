@@ -36,6 +36,21 @@ public sealed class EndpointBuildTests
     }
 
     [Fact]
+    public async Task First_idempotent_request_does_not_build_the_endpoints_again()
+    {
+        var builds = 0;
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.MapGet("items", () => "items").Add(_ => builds++);
+            app.MapGroup("group").MapPost("payments", [Idempotent] () => "paid").Add(_ => builds++);
+        });
+
+        (await app.Http.PostAsync("group/payments", ["a"]).ReadTextAsync()).ShouldBe("paid");
+
+        builds.ShouldBe(2);
+    }
+
+    [Fact]
     public async Task Routes_that_are_mapped_between_startup_and_the_first_request_are_served()
     {
         IEndpointRouteBuilder root = null!;

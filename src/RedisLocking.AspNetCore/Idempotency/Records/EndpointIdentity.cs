@@ -17,7 +17,7 @@ internal sealed class EndpointIdentity
     /// <param name="application">The name of this application.</param>
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="allEndpoints">
-    /// All endpoints of this application. Routing builds separate instances, so the list doesn't contain <paramref name="endpoint"/> itself.
+    /// All endpoints of this application. Routing can select a copy, so the list might not contain <paramref name="endpoint"/> itself.
     /// </param>
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> allEndpoints)
     {
