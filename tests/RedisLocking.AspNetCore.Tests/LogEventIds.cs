@@ -20,4 +20,6 @@ internal static class LogEventIds
     public const int PlaceholderNotInModel = 24;
     public const int UncheckedPlaceholders = 28;
     public const int SucceededWithoutKey = 29;
+    public const int IdempotentRequestRejected = 36;
+    public const int IdempotencyKeyStuck = 37;
 }

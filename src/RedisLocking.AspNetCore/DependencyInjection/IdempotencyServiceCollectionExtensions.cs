@@ -42,6 +42,7 @@ public static class IdempotencyServiceCollectionExtensions
 
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStoreCheck>(provider, services));
         services.TryAddSingleton<CallerResolver>();
+        services.TryAddSingleton<DuplicateResponder>();
         services.TryAddSingleton<IdempotentEndpoints>();
         services.TryAddSingleton<IdempotentRun>();
         return services;

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.AspNetCore.Diagnostics;
 
 /// <summary>
-/// Defines the log messages of this package. Event IDs and event names are stable, because alerts can depend on them. The messages never contain lock
-/// names, which only the provider logs.
+/// Defines the log messages of this package. Event IDs and event names are stable, because alerts can depend on them. The messages never contain request
+/// values. The only lock names in them belong to idempotency keys, and are digests.
 /// </summary>
 internal static partial class RequestLog
 {
@@ -169,4 +169,12 @@ internal static partial class RequestLog
         "Middleware read the form of a request to {Route} before routing, so a different form with the same idempotency key is treated as a duplicate. "
         + "Call context.Request.EnableBuffering() before that middleware reads the form")]
     public static partial void FormReadBeforeRouting(this ILogger logger, string route);
+
+    [LoggerMessage(36, LogLevel.Debug, "An idempotent request to {Route} was rejected with {StatusCode}. The lock of its key is '{LockName}'")]
+    public static partial void IdempotentRequestRejected(this ILogger logger, string route, int statusCode, string lockName);
+
+    [LoggerMessage(37, LogLevel.Warning,
+        "Retries of a request to {Route} are rejected because its idempotency lock '{LockName}' has been held for at least {Seconds} seconds. "
+        + "If the handler hangs, force-release the lock to cancel it, and add a request timeout. A retry can then run the handler again")]
+    public static partial void IdempotencyKeyStuck(this ILogger logger, string route, string lockName, int seconds);
 }

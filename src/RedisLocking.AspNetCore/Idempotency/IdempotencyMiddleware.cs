@@ -22,6 +22,7 @@ internal sealed class IdempotencyMiddleware(
     IAnswerStore responseStore,
     CallerResolver callerResolver,
     IdempotentRun runner,
+    DuplicateResponder duplicates,
     LockRejections rejections,
     RequestMetrics metrics,
     IOptions<AntiforgeryOptions> antiforgery,
@@ -30,8 +31,6 @@ internal sealed class IdempotencyMiddleware(
 {
     private static readonly RequestError MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
     private static readonly RequestError InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
-    private static readonly RequestError UnacceptableEncoding = new(
-        StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
 
     private readonly OutageRetry? _responseRetry = ProviderFeatures.From(locks).ResponseRetry;
 
@@ -143,16 +142,14 @@ internal sealed class IdempotencyMiddleware(
         }
         catch (LockUnavailableException failure)
         {
-            metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
             outageLog.For(logger, failure).RejectedUnavailable(tags.Route, failure);
-            await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            await RejectUnavailableAsync(context, endpoint, request).ConfigureAwait(false);
             return;
         }
         catch (InvalidDataException unreadable)
         {
-            metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
             logger.ResponseUnreadable(tags.Route, unreadable);
-            await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            await RejectUnavailableAsync(context, endpoint, request).ConfigureAwait(false);
             return;
         }
         catch (OperationCanceledException) when (context.HasClientDisconnected())
@@ -175,7 +172,7 @@ internal sealed class IdempotencyMiddleware(
         var release = lease is null ? Task.CompletedTask : runner.ReleaseAsync(lease, tags);
         if (verdict is not Verdict.Replay)
             await release.ConfigureAwait(false);
-        await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
+        await duplicates.RespondAsync(context, endpoint, request.Shared.Name, verdict).ConfigureAwait(false);
     }
 
     // Routing normally selects a copy of the endpoint that is marked with GuardedEndpoint and reports the start of the handler. Any other endpoint is
@@ -188,7 +185,7 @@ internal sealed class IdempotencyMiddleware(
         IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
         var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
-        var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);
+        var mutex = locks.Mutex(request.Shared.Name, endpoint.LeaseOptions);
         var (lease, prefetched) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
         {
@@ -208,50 +205,6 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    /// <summary>Responds to a request without running the endpoint.</summary>
-    private Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
-    {
-        switch (verdict)
-        {
-            case Verdict.Replay replay:
-                return ReplayOrRejectAsync(context, endpoint, replay.Response);
-
-            case Verdict.Reused:
-                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Reused);
-                return rejections.WriteKeyReusedAsync(context);
-
-            default: // Another request with the same key is running.
-                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Conflict);
-                return rejections.WriteConflictAsync(context, endpoint.Policy.RetryAfter);
-        }
-    }
-
-    /// <summary>Replays the stored response, or rejects the request if the body wasn't stored or the client doesn't accept its encoding.</summary>
-    private Task ReplayOrRejectAsync(HttpContext context, IdempotentEndpoint endpoint, StoredResponse stored)
-    {
-        var replayable = stored.Body is null ? null : ContentCodings.AdaptToClient(stored, context.Request);
-        if (replayable is not null)
-        {
-            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Replayed);
-            return ReplayAsync(context, replayable);
-        }
-
-        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Gone);
-        if (stored.IsOutcomeUnknown)
-            return rejections.WriteOutcomeUnknownAsync(context);
-        if (stored.Body is null)
-            return rejections.WriteResponseGoneAsync(context);
-
-        return rejections.WriteInvalidAsync(context, UnacceptableEncoding);
-    }
-
-    private static Task ReplayAsync(HttpContext context, StoredResponse response)
-    {
-        response.ApplyStatusAndHeaders(context.Response);
-        context.Response.Headers[StoredResponse.ReplayHeader] = "true";
-        return StoredResponse.SendBodyAsync(context, response.Body!.Value);
-    }
-
     /// <summary>Reads the request, or returns null if it has no valid key.</summary>
     private async ValueTask<IdempotentRequest?> ReadRequestAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
@@ -266,6 +219,13 @@ internal sealed class IdempotencyMiddleware(
 
         var caller = callerResolver.Resolve(context);
         return await IdempotentRequest.ReadAsync(context, endpoint, caller, key, antiforgery.Value).ConfigureAwait(false);
+    }
+
+    private Task RejectUnavailableAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
+    {
+        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Unavailable);
+        logger.IdempotentRequestRejected(endpoint.Tags.Route, StatusCodes.Status503ServiceUnavailable, request.Shared.Name.Value);
+        return rejections.WriteUnavailableAsync(context, endpoint.Policy.RetryAfter);
     }
 
     private Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, RequestError requestError, LockRejectionReason reason)

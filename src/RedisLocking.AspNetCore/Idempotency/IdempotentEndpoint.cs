@@ -13,6 +13,14 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="Identity">The identity of the endpoint. It's computed on the first request, because that requires all endpoints.</param>
 internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {
+    // The limit of LeaseOptions.Owner.
+    private const int MaxOwnerLength = 128;
+
+    /// <summary>Gets the options for a key's lock. The lock name is a digest, so the owner label shows the route to operators.</summary>
+    public LeaseOptions LeaseOptions { get; } = Policy.Lock.Lease with { Owner = CreateOwnerLabel(Tags.Route) };
+
+    public StuckKeyDetector StuckKeys { get; } = new();
+
     /// <summary>Gets the key template, or null if the key is in the <c>Idempotency-Key</c> header.</summary>
     public KeyTemplate? KeyTemplate { get; init; }
 
@@ -44,4 +52,11 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     public static bool IsErrorPage(HttpContext context) =>
         context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null
         || ConflictFormFilter.IsShowing(context);
+
+    // Unlike a route, a label can't be empty, or contain a control character or a truncated surrogate pair.
+    private static string CreateOwnerLabel(string route)
+    {
+        var characters = route.Take(MaxOwnerLength).Select(static character => char.IsControl(character) || char.IsSurrogate(character) ? '?' : character);
+        return route.Length == 0 ? "/" : string.Concat(characters);
+    }
 }

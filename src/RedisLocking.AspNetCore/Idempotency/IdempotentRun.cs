@@ -154,9 +154,11 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
                 WithdrawOnLaterFailure(context.Response, pending, endpoint.Tags);
                 return StoredResponse.SendBodyAsync(context, response!.Body!.Value);
             case ClientResponse.Gone:
+                logger.IdempotentRequestRejected(endpoint.Tags.Route, StatusCodes.Status410Gone, pending.Lease.Name.Value);
                 captured.ResetStatusAndHeaders();
                 return rejections.WriteResponseGoneAsync(context);
             case ClientResponse.Unavailable:
+                logger.IdempotentRequestRejected(endpoint.Tags.Route, StatusCodes.Status503ServiceUnavailable, pending.Lease.Name.Value);
                 captured.ResetStatusAndHeaders();
                 return rejections.WriteUnavailableAsync(context, endpoint.Policy.RetryAfter);
             case ClientResponse.Abort:

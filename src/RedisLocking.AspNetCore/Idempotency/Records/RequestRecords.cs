@@ -50,7 +50,7 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
         var verdict = Evaluate(sharedRecord: records[0], scopedRecord: records[1]);
 
         // The lock holder is still running, so it might yet replace an unknown outcome with its response.
-        return verdict is null or Verdict.Replay { Response.IsOutcomeUnknown: true } ? new Verdict.Busy() : verdict;
+        return verdict is null or Verdict.Replay { Response.IsOutcomeUnknown: true } ? new Verdict.Busy(records[1]?.Token ?? records[0]?.Token) : verdict;
     }
 
     /// <summary>Returns the verdict for a request that holds the lock. If the request can run, no previous request can store a response anymore.</summary>

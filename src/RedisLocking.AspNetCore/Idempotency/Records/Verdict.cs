@@ -10,7 +10,8 @@ internal abstract record Verdict
     public sealed record Replay(StoredResponse Response) : Verdict;
 
     /// <summary>Another request with the key is running.</summary>
-    public sealed record Busy : Verdict;
+    /// <param name="Holder">The fencing token of the request that this one waited for, or null if it's unknown.</param>
+    public sealed record Busy(FencingToken? Holder = null) : Verdict;
 
     /// <summary>The key was already used for a request with different content.</summary>
     public sealed record Reused : Verdict;

@@ -19,7 +19,7 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 /// <param name="InTransaction">What its transaction has committed.</param>
 /// <param name="Stored">What was passed to the store after the endpoint completed.</param>
 /// <param name="Sent">What the client receives.</param>
-/// <param name="Reported">The result in the metrics, and the events in the log.</param>
+/// <param name="Reported">The result in the metrics, and the events above the Debug level in the log.</param>
 /// <param name="AwaitsRelease">Whether the client waits for the release of the key.</param>
 internal sealed record Outcome(string InTransaction, string Stored, string Sent, string Reported, bool AwaitsRelease);
 
@@ -106,7 +106,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => true;
+    public bool IsEnabled(LogLevel logLevel) => logLevel > LogLevel.Debug;
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         _logged.Add(eventId.Name!);

@@ -1,0 +1,70 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Rejections;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Responds to a request whose idempotency key was already used, without running the endpoint.</summary>
+internal sealed class DuplicateResponder(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotencyMiddleware> logger, TimeProvider? time = null)
+{
+    private static readonly RequestError UnacceptableEncoding = new(
+        StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
+
+    /// <summary>Replays the stored response if there is one that the client accepts. Otherwise, rejects the request.</summary>
+    public Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, LockName lockName, Verdict verdict)
+    {
+        var replayable = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.AdaptToClient(stored, context.Request) : null;
+        if (replayable is null)
+            return RejectAsync(context, endpoint, lockName, verdict);
+
+        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Replayed);
+        replayable.ApplyStatusAndHeaders(context.Response);
+        context.Response.Headers[StoredResponse.ReplayHeader] = "true";
+        return StoredResponse.SendBodyAsync(context, replayable.Body!.Value);
+    }
+
+    private async Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, LockName lockName, Verdict verdict)
+    {
+        if (verdict is Verdict.Busy { Holder: { } holder })
+        {
+            var shouldWarn = endpoint.StuckKeys.RecordConflict(lockName, holder, endpoint.Policy.Wait, _time.GetUtcNow());
+            if (shouldWarn)
+                logger.IdempotencyKeyStuck(endpoint.Tags.Route, lockName.Value, StuckKeyDetector.MinSeconds);
+        }
+
+        // Log the status code afterward, because the application's options can change it.
+        await WriteRejectionAsync(context, endpoint, verdict).ConfigureAwait(false);
+        logger.IdempotentRequestRejected(endpoint.Tags.Route, context.Response.StatusCode, lockName.Value);
+    }
+
+    private Task WriteRejectionAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
+    {
+        switch (verdict)
+        {
+            case Verdict.Replay replay:
+                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Gone);
+                return WriteNotReplayableAsync(context, replay.Response);
+
+            case Verdict.Reused:
+                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Reused);
+                return rejections.WriteKeyReusedAsync(context);
+
+            default: // Another request with the same key is running.
+                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Conflict);
+                return rejections.WriteConflictAsync(context, endpoint.Policy.RetryAfter);
+        }
+    }
+
+    private Task WriteNotReplayableAsync(HttpContext context, StoredResponse stored)
+    {
+        if (stored.IsOutcomeUnknown)
+            return rejections.WriteOutcomeUnknownAsync(context);
+        if (stored.Body is null)
+            return rejections.WriteResponseGoneAsync(context);
+
+        return rejections.WriteInvalidAsync(context, UnacceptableEncoding);
+    }
+}
