@@ -35,6 +35,14 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
         if (locked.IsFenced && RunningRequest.CurrentTransaction is { } transaction)
             return await transaction.RunOrPreventCommitAsync(() => next(token)).ConfigureAwait(false);
 
-        return await next(token).ConfigureAwait(false);
+        try
+        {
+            return await next(token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            locked.HandlerFailure = failure;
+            throw;
+        }
     }
 }

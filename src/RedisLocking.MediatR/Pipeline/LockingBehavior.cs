@@ -69,6 +69,7 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
 
         var message = _locks.CreateRunningMessage(request, scope, cancellationToken);
         message.IsHandlerPending = ObservesHandler;
+        message.IsHandlerObserved = ObservesHandler;
         return message.HandleAsync(token => next(token), _onConflict);
     }
 }

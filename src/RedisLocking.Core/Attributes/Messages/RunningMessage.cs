@@ -53,6 +53,12 @@ internal sealed class RunningMessage : RunningRequest
     /// </summary>
     public bool IsHandlerPending { get; set; }
 
+    /// <summary>Gets or sets a value indicating whether the pipeline sets <see cref="HandlerFailure"/>.</summary>
+    public bool IsHandlerObserved { get; set; }
+
+    /// <summary>Gets or sets the exception that the handler threw, before any behavior wrapped it.</summary>
+    public Exception? HandlerFailure { get; set; }
+
     private bool IsLost => Lease?.GetLostWithReplacements().IsCancellationRequested is true;
 
     private bool IsCanceledByLoss => IsLost && !_callerToken.IsCancellationRequested;
@@ -122,11 +128,15 @@ internal sealed class RunningMessage : RunningRequest
             RecordSuccess();
             return result;
         }
-        catch (OperationCanceledException cancellation) when (IsCanceledByLoss)
+        catch (Exception failure) when (IsCanceledByLoss && IsCancellation(failure))
         {
-            throw CreateLostException(cancellation);
+            throw CreateLostException(failure);
         }
     }
+
+    // A behavior might wrap every exception. In contrast, a handler that converts the cancellation has chosen its outcome, which might forbid a retry.
+    private bool IsCancellation(Exception failure) =>
+        IsHandlerObserved ? WrappedCancellation.IsCauseOf(failure, preserved: HandlerFailure) : failure is OperationCanceledException;
 
     /// <summary>Acquires the locks. Returns the conflict, or null if the handler can run, with or without a lease.</summary>
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? enclosingTransaction)
@@ -243,7 +253,7 @@ internal sealed class RunningMessage : RunningRequest
         }
     }
 
-    private LockLostException CreateLostException(OperationCanceledException? cancellation)
+    private LockLostException CreateLostException(Exception? cancellation)
     {
         var lockName = Lease!.Name;
         var consequence = cancellation is null ? "" : ", so the handler was canceled";
