@@ -24,9 +24,7 @@ internal static class VersionResponses
         if (conflict is { Conflicts.Count: 1, Current: { } current })
             context.Response.GetTypedHeaders().ETag = ETags.FromVersion(current.Version);
 
-        var (title, detail) = ETags.IsCreateOnly(context.Request)
-            ? ("The entry already exists", "To replace the entry, read it, and send its ETag in the If-Match header.")
-            : ("The entry has changed", "The entry was modified after it was read. Read it again.");
+        var (title, detail) = DescribeFailedPrecondition(context.Request);
         return WriteProblemAsync(context, StatusCodes.Status412PreconditionFailed, title, detail, GrpcStatusCode.FailedPrecondition);
     }
 
@@ -44,6 +42,16 @@ internal static class VersionResponses
             context, StatusCodes.Status503ServiceUnavailable, "The store is unavailable",
             "It is unknown whether this request was processed. Check this before you send it again.",
             GrpcStatusCode.Unavailable);
+    }
+
+    private static (string Title, string Detail) DescribeFailedPrecondition(HttpRequest request)
+    {
+        if (ETags.IsCreateOnly(request))
+            return ("The entry already exists", "To replace the entry, read it, and send its ETag in the If-Match header.");
+        if (ETags.HasForeignTag(request))
+            return (ETags.ForeignTagTitle, ETags.ForeignTagDetail);
+
+        return ("The entry has changed", "The entry was modified after it was read. Read it again.");
     }
 
     private static Task WriteProblemAsync(HttpContext context, int statusCode, string title, string detail, GrpcStatusCode grpcStatus, string? type = null) =>

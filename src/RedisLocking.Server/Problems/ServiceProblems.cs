@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http.HttpResults;
+using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.Optimistic;
 
 namespace RedisLocking.Server.Problems;
@@ -119,6 +120,11 @@ internal static class ServiceProblems
         "The value has changed",
         "The value was changed after it was read. Nothing was written. Read it again.",
         ("version", version));
+
+    /// <summary>Creates the response for an <c>If-Match</c> tag that isn't a version.</summary>
+    /// <param name="version">The current version, or 0 if the value doesn't exist.</param>
+    public static ProblemHttpResult ForeignTag(long version) =>
+        Create(StatusCodes.Status412PreconditionFailed, ProblemCodes.Stale, ETags.ForeignTagTitle, ETags.ForeignTagDetail, ("version", version));
 
     /// <summary>Creates the response for a sequence with too few numbers.</summary>
     /// <param name="left">The count of remaining numbers.</param>

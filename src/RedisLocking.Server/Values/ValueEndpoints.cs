@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Net.Http.Headers;
+using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
@@ -135,7 +136,7 @@ internal static class ValueEndpoints
         var version = current?.Version ?? 0;
         if (version > 0)
             context.Response.GetTypedHeaders().ETag = CreateETag(version);
-        return ServiceProblems.Stale(version);
+        return ETags.HasForeignTag(context.Request) ? ServiceProblems.ForeignTag(version) : ServiceProblems.Stale(version);
     }
 
     private static Operation CreatePut(string key, ReadOnlyMemory<byte> value, Lifetime? lifetime)

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.Optimistic;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Optimistic;
 
@@ -52,8 +53,27 @@ public sealed class ETagTests
         (await stale.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldNotContain("two");
     }
 
+    [Fact]
+    [Tier.System]
+    public async Task ETag_that_nginx_weakened_matches_only_the_current_version()
+    {
+        await using var app = await StartAsync(onKestrel: true);
+        await using var proxy = await CompressingProxy.StartAsync(app.Address);
+        await app.Http.PostAsJsonAsync("/pages/a", "one");
+
+        var tag = (await proxy.Http.GetAsync("/pages/a")).Headers.ETag!;
+        tag.IsWeak.ShouldBeTrue();
+        proxy.Http.DefaultRequestHeaders.IfMatch.Add(tag);
+
+        (await proxy.Http.PutAsJsonAsync("/pages/a", "two")).StatusCode.ShouldBe(HttpStatusCode.OK);
+        var stale = await proxy.Http.PutAsJsonAsync("/pages/a", "three");
+        (await stale.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldContain("was modified");
+        (await app.Http.GetFromJsonAsync<string>("/pages/a")).ShouldBe("two");
+    }
+
     [Theory]
-    [InlineData("W/\"1\"")]
+    [InlineData("W/\"abc\"")]
+    [InlineData("\"1-gzip\"")]
     [InlineData("\"abc\"")]
     [InlineData("\"0\"")]
     [InlineData("\"99999999999999999999\"")]
@@ -61,7 +81,10 @@ public sealed class ETagTests
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
-        await PutAndExpectAsync(app, "two", tag, HttpStatusCode.PreconditionFailed);
+
+        var response = await PutAndExpectAsync(app, "two", tag, HttpStatusCode.PreconditionFailed);
+
+        (await response.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldContain("is not a version");
     }
 
     [Theory]
@@ -145,7 +168,7 @@ public sealed class ETagTests
     private static async Task<IResult> PutAsync(string id, [Microsoft.AspNetCore.Mvc.FromBody] string page, IfMatch ifMatch, IVersionedStore store) =>
         (await store.PutAsync(id, page, ifMatch.Expected)).ToHttpResult();
 
-    private static Task<TestApp> StartAsync() => TestApp.StartBareAsync(
+    private static Task<TestApp> StartAsync(bool onKestrel = false) => TestApp.StartBareAsync(
         app =>
         {
             app.UseExceptionHandler();
@@ -158,7 +181,8 @@ public sealed class ETagTests
                 (await store.PutAsync(id, page, ifMatch.IsGiven ? ifMatch.Expected : Expected.Absent)).ToHttpResult());
             app.MapPost("/down", string () => throw new StoreUnavailableException("a", "it is down", mayHaveHappened: true));
         },
-        services => services.AddInMemoryOptimisticStore().AddVersionedStoreAnswers());
+        services => services.AddInMemoryOptimisticStore().AddVersionedStoreAnswers(),
+        onKestrel);
 
     private static async Task<HttpResponseMessage> PutAndExpectAsync(TestApp app, string page, string tag, HttpStatusCode expected)
     {
