@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.Filters;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Optimistic;
 using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
@@ -25,10 +26,14 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
     public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
     {
-        if (IsStartReportedByFramework(endpoint))
-            return run;
+        var reportAndRun = IsStartReportedByFramework(endpoint) ? run : context => ReportStartAndRunAsync(context, run);
+        if (endpoint.Metadata.GetMetadata<IfMatchRequirement>() is not { } ifMatch)
+            return reportAndRun;
 
-        return context => ReportStartAndRunAsync(context, run);
+        // The endpoint also checks the header, but only after the AtMostOnce record is written, which can't be undone.
+        return context => PendingResponse.Find(context) is { Policy.AtMostOnce: true }
+            ? ifMatch.RunOrRejectAsync(context, reportAndRun)
+            : reportAndRun(context);
     }
 
     /// <summary>

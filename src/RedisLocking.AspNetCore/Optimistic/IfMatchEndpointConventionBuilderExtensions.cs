@@ -22,17 +22,15 @@ public static class IfMatchEndpointConventionBuilderExtensions
         {
             var bindsIfMatch = endpoint.Metadata.OfType<IParameterBindingMetadata>()
                 .Any(static parameter => parameter.ParameterInfo.ParameterType == typeof(IfMatch));
-            if (endpoint.RequestDelegate is { } next)
-                endpoint.RequestDelegate = context => InvokeAsync(context, next, bindsIfMatch);
+            if (endpoint.RequestDelegate is not { } next)
+                return;
+
+            var requirement = new IfMatchRequirement(bindsIfMatch);
+            RequestDelegate runWithVersion = context => InvokeWithVersionAsync(context, next);
+            endpoint.Metadata.Add(requirement);
+            endpoint.RequestDelegate = context => requirement.RunOrRejectAsync(context, runWithVersion);
         });
         return builder;
-    }
-
-    // A handler that reads If-Match itself might ignore If-None-Match, and would then overwrite the entry unconditionally.
-    private static Task InvokeAsync(HttpContext context, RequestDelegate next, bool bindsIfMatch)
-    {
-        var hasPrecondition = context.Request.Headers.IfMatch.Count > 0 || (bindsIfMatch && ETags.IsCreateOnly(context.Request));
-        return hasPrecondition ? InvokeWithVersionAsync(context, next) : VersionResponses.WriteMissingVersionAsync(context);
     }
 
     private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate next)
