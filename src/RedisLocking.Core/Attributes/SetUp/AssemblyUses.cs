@@ -22,7 +22,7 @@ internal sealed class AssemblyUses
             .Where(handle => metadata.StringComparer.Equals(metadata.GetTypeReference(handle).Namespace, "RedisLocking"))
             .ToDictionary(handle => (EntityHandle)handle, handle => metadata.GetString(metadata.GetTypeReference(handle).Name));
         _readTypes = _referencedTypes.Count == 0 ? [] : FindReadTypes(metadata);
-        ConnectionApis = FindConnectionApis(metadata);
+        ConnectionApis = ConnectionApiFinder.Find(metadata);
     }
 
     /// <summary>Gets the driver methods and classes that the assembly references and that can open a database connection.</summary>
@@ -50,24 +50,6 @@ internal sealed class AssemblyUses
     {
         var readTypes = GetGetterDeclaringTypes(metadata).Concat(GetTypeArguments(metadata));
         return [.. readTypes.Where(_referencedTypes.ContainsKey).Select(type => _referencedTypes[type])];
-    }
-
-    // An application might reference a data source type only to configure EF Core. The type alone is therefore ignored, but calls to its methods aren't.
-    private static string[] FindConnectionApis(MetadataReader metadata)
-    {
-        var methods =
-            from member in metadata.MemberReferences.Select(metadata.GetMemberReference)
-            let method = metadata.GetString(member.Name)
-            where method is "OpenConnection" or "OpenConnectionAsync" or "CreateConnection" or "CreateCommand" or "CreateBatch"
-            where member.Parent.Kind == HandleKind.TypeReference
-            let type = GetName((TypeReferenceHandle)member.Parent)
-            where type is "DbProviderFactory" or "DbDataSource" or "NpgsqlDataSource" or "MySqlDataSource"
-            select $"{type}.{method}";
-        var classes = metadata.TypeReferences.Select(GetName)
-            .Where(type => type is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection");
-        return [.. methods, .. classes];
-
-        string GetName(TypeReferenceHandle type) => metadata.GetString(metadata.GetTypeReference(type).Name);
     }
 
     private static IEnumerable<EntityHandle> GetGetterDeclaringTypes(MetadataReader metadata) =>
