@@ -5,19 +5,24 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests;
 
-/// <summary>A test application with MediatR, the locking behaviors, in-memory locks, and the handlers that a test adds.</summary>
+/// <summary>A test application with MediatR, <c>AddRedisLocks</c>, in-memory locks, and the handlers that a test adds.</summary>
 internal sealed class TestApp : IAsyncDisposable
 {
     private readonly Lazy<ServiceProvider> _provider;
 
-    /// <param name="configure">A callback that adds pipeline steps after the locking behavior.</param>
-    public TestApp(Action<MediatRServiceConfiguration>? configure = null)
+    /// <param name="configure">A callback that adds pipeline steps.</param>
+    /// <param name="isLegacy">True to call only <c>AddLocking</c>, before the other pipeline steps, instead of <c>AddRedisLocks</c>.</param>
+    public TestApp(Action<MediatRServiceConfiguration>? configure = null, bool isLegacy = false)
     {
+        if (!isLegacy)
+            Services.AddRedisLocks();
+
         Services.AddSingleton<TimeProvider>(Time).AddInMemoryLocking().AddLogging().AddMediatR(configuration =>
         {
             configuration.RegisterServicesFromAssemblyContaining<TestApp>();
             configuration.TypeEvaluator = _ => false; // Each test registers its own handlers.
-            configuration.AddLocking();
+            if (isLegacy)
+                configuration.AddLocking();
             configure?.Invoke(configuration);
         });
         _provider = new Lazy<ServiceProvider>(() => Services.BuildServiceProvider(validateScopes: true));

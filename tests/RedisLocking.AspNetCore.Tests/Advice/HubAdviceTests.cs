@@ -30,9 +30,9 @@ public sealed class HubAdviceTests
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
-    private static Task<TestApp> StartAsync(params object[] metadata) => TestApp.StartAcceptingAnyValueAsync(
+    private static Task<TestApp> StartAsync(params object[] metadata) => TestApp.StartAsync(
         app => app.MapHub<OrderHub>("/orders").WithMetadata(metadata),
-        services => AddDatabase(services.AddInMemoryLocking().AddSignalR().Services),
+        services: services => AddDatabase(services.AddInMemoryLocking().AddSignalR().Services),
         onKestrel: true);
 
     [Locked("order:{Id}"), Fenced]

@@ -63,14 +63,13 @@ public sealed class OpenApiTests
                 app.MapPost("/convention", () => "").RequireLock("a");
                 app.MapPost("/disabled", [Locked("a")] () => "").DisableLocking();
                 app.MapPost("/free", () => "");
-                app.MapPost("/idempotent", () => "").RequireIdempotency();
+                app.MapPost("/idempotent", () => "").RequireIdempotency(new IdempotentAttribute { RequireKey = true });
                 app.MapPost("/own", () => "").RequireLock("a").Produces<string>(StatusCodes.Status409Conflict, "application/json");
                 app.MapControllers();
             },
             services: services =>
             {
                 services.AddOpenApi();
-                services.AddIdempotency();
                 services.AddControllers().AddApplicationPart(typeof(ControllerTests).Assembly);
             });
         var document = await app.Http.GetFromJsonAsync<JsonElement>("openapi/v1.json");

@@ -73,7 +73,7 @@ public sealed class OutageLoggingTests
                 app.MapPost("/manual/{id}", string (string id) => throw new LockUnavailableException(id, $"Lock '{id}' is unavailable."));
                 app.MapPost("/versioned/{id}", string (string id) => throw new StoreUnavailableException(id, "timeout", mayHaveHappened: false));
             },
-            services => services.AddEndpointLocking().AddVersionedStoreExceptionHandler().AddSingleton<TimeProvider>(_time));
+            services => services.AddRedisLocksWithTestProvider().AddVersionedStoreExceptionHandler().AddSingleton<TimeProvider>(_time));
         started.Locks.IsDown = true;
         started.Logs.Lines.Clear();
         return started;

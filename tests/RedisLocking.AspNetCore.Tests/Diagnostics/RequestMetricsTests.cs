@@ -14,7 +14,7 @@ public sealed class RequestMetricsTests
     [Fact]
     public async Task Requests_to_idempotent_endpoints_are_counted_by_result()
     {
-        await using var app = await IdempotentApp.StartAsync(app =>
+        await using var app = await IdempotentApp.StartLegacyAsync(app =>
         {
             app.MapPost("/orders", () => "").RequireIdempotency();
             app.MapPost("/open", () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed });
@@ -40,7 +40,7 @@ public sealed class RequestMetricsTests
     [Fact]
     public async Task Requests_and_waits_are_measured_by_route_policy_and_result()
     {
-        await using var app = await TestApp.StartAsync(
+        await using var app = await TestApp.StartLegacyAsync(
             app =>
             {
                 app.MapPost("/orders/{id}", () => "").RequireLock("order:{id}");

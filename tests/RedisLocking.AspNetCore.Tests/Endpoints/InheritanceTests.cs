@@ -44,7 +44,9 @@ public sealed class InheritanceTests
     private static async Task AssertProtectionAsync<TController>(bool isEnabled, Action<WebApplication>? map = null)
     {
         await using var app = await TestApp.StartBareAsync(
-            map ?? (app => app.MapControllers()), services => OneController.Add<TController>(services.AddEndpointLocking()));
+            map ?? (app => app.MapControllers()),
+            services => OneController.Add<TController>(
+                services.AddRedisLocksWithTestProvider(idempotency: options => options.DefaultPolicy = options.DefaultPolicy with { RequireKey = true })));
 
         using var withoutKey = await app.Http.PostAsync("work", content: null);
         app.Http.DefaultRequestHeaders.Add("Idempotency-Key", "k");

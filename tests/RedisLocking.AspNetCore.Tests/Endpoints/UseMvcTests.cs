@@ -96,7 +96,7 @@ public sealed class UseMvcTests
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.UseMvc(),
-            services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorPages(pages =>
+            services => services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>().AddRazorPages(pages =>
             {
                 pages.Conventions.Add(new OnlyPages(["/Join"]));
                 pages.Conventions.AddPageApplicationModelConvention(
@@ -124,7 +124,8 @@ public sealed class UseMvcTests
     [Fact]
     public async Task Invalid_UseMvc_action_is_logged_at_startup_and_does_not_run()
     {
-        await using var app = await StartAsync<InvalidController>();
+        await using var app = await TestApp.StartBareAsync(
+            app => app.UseMvcWithDefaultRoute(), services => AddMvc<InvalidController>(services.AddEndpointLocking()), onKestrel: true);
 
         app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("InvalidController.Pay");
         (await app.Http.PostAsync("invalid/pay", content: null).GetStatusAsync()).ShouldBe(500);

@@ -136,7 +136,8 @@ public sealed class GrpcTests
         app.Locks.Acquired.ShouldBe([target]);
     }
 
-    private static Task<TestApp> StartAsync(string template = "stock") => StartAsync(app => app.MapGrpcService<StockService>().RequireLock(template));
+    private static Task<TestApp> StartAsync(string template = "stock") =>
+        StartAsync(app => app.MapGrpcService<StockService>().RequireLock(new LockedAttribute(template) { WhenValueIsMissing = WhenValueIsMissing.Reject }));
 
     private static Task<TestApp> StartAsync(Action<WebApplication> map) => TestApp.StartAsync(
         map,

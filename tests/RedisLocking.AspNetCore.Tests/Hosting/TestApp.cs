@@ -31,8 +31,20 @@ internal sealed class TestApp : IAsyncDisposable
     /// <summary>Gets the address that Kestrel listens on.</summary>
     public Uri Address => new(_app.Urls.Single());
 
-    /// <summary>Starts an application that calls <c>UseLocking</c> and then maps the endpoints.</summary>
+    /// <summary>Starts an application that calls <c>AddRedisLocks</c>.</summary>
     public static Task<TestApp> StartAsync(
+        Action<WebApplication> map, Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
+        StartBareAsync(
+            map,
+            collection =>
+            {
+                collection.AddRedisLocksWithTestProvider(locking);
+                services?.Invoke(collection);
+            },
+            onKestrel);
+
+    /// <summary>Starts an application that calls <c>AddLocking</c> and <c>UseLocking</c>, and therefore has their defaults.</summary>
+    public static Task<TestApp> StartLegacyAsync(
         Action<WebApplication> map, Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
         StartBareAsync(
             app =>
@@ -43,17 +55,6 @@ internal sealed class TestApp : IAsyncDisposable
             collection =>
             {
                 collection.AddLocking(locking);
-                services?.Invoke(collection);
-            },
-            onKestrel);
-
-    /// <summary>Starts an application that handles request values as <c>AddRedisLocks</c> does.</summary>
-    public static Task<TestApp> StartAcceptingAnyValueAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
-        StartBareAsync(
-            map,
-            collection =>
-            {
-                collection.AddEndpointLocking().Configure<LockPolicies>(policies => policies.AcceptAnyValue = true);
                 services?.Invoke(collection);
             },
             onKestrel);

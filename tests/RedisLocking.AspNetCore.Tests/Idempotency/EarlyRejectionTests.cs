@@ -33,7 +33,7 @@ public sealed class EarlyRejectionTests
             },
             services =>
             {
-                services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { AtMostOnce = atMostOnce });
+                services.AddRedisLocksWithTestProvider(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { AtMostOnce = atMostOnce });
                 services.AddControllersWithViews().AddApplicationPart(typeof(FormsController).Assembly);
                 OnlyPages.Add("/Team")(services);
             },
@@ -72,7 +72,7 @@ public sealed class EarlyRejectionTests
     [InlineData("forms/tenant", 400)]
     public async Task Request_rejected_for_a_missing_header_runs_when_retried_with_the_header(string path, int status)
     {
-        await using var app = await IdempotentApp.StartAsync(
+        await using var app = await IdempotentApp.StartLegacyAsync(
             app =>
             {
                 app.Use((context, next) =>
@@ -146,7 +146,7 @@ public sealed class EarlyRejectionTests
                 group.MapPost("/", ([FromHeader] string tenant) => Results.NotFound());
                 group.Map("/error", (HttpResponse response) => $"Error {response.StatusCode}");
             },
-            services => services.AddEndpointLocking());
+            services => services.AddRedisLocksWithTestProvider());
 
         (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync()).ShouldBe(400);
         (await app.Http.PostWithKeyAsync("", content: null, "Tenant: ada").GetStatusAsync()).ShouldBe(404);

@@ -24,7 +24,7 @@ public sealed class FullRedisTests : DedicatedRedisTestBase
                 web.MapPost("/default", [Idempotent] () => FillRedisAsync());
                 web.MapPost("/at-most-once", FillRedisAsync).RequireIdempotency(new IdempotencyPolicy { AtMostOnce = true });
             },
-            services => services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers).AddEndpointLocking());
+            services => services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers).AddRedisLocksWithTestProvider());
 
         (await app.Http.PostAsync(route, ["admitted"]).ReadTextAsync()).ShouldBe("Run 1");
         using var rejected = await app.Http.PostAsync(route, ["new"]);

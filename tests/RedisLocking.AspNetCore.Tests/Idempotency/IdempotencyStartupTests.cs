@@ -46,7 +46,7 @@ public sealed class IdempotencyStartupTests
                 }
                 pipeline.MapPost("/orders", () => "done").RequireLock("order").RequireIdempotency();
             },
-            services => services.AddEndpointLocking());
+            services => services.AddRedisLocksWithTestProvider());
 
         // Send two requests, to verify that the warning is logged only once.
         await app.Http.PostAsync("orders", ["a"]).ReadTextAsync();

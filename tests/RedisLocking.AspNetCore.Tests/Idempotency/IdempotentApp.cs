@@ -6,12 +6,25 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Starts applications that use <c>UseIdempotency</c>, and sends requests with idempotency keys.</summary>
+/// <summary>Starts applications with idempotent endpoints, and sends requests with idempotency keys.</summary>
 internal static class IdempotentApp
 {
     public const string Header = "Idempotency-Key";
 
+    /// <summary>Starts an application that calls <c>AddRedisLocks</c>.</summary>
     public static Task<TestApp> StartAsync(
+        Action<WebApplication> map, Action<IdempotencyOptions>? idempotency = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
+        TestApp.StartBareAsync(
+            map,
+            collection =>
+            {
+                collection.AddRedisLocksWithTestProvider(idempotency: idempotency);
+                services?.Invoke(collection);
+            },
+            onKestrel);
+
+    /// <summary>Starts an application that calls <c>AddIdempotency</c> and <c>UseIdempotency</c>, and therefore has their defaults.</summary>
+    public static Task<TestApp> StartLegacyAsync(
         Action<WebApplication> map, Action<IdempotencyOptions>? idempotency = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
         TestApp.StartBareAsync(
             app =>

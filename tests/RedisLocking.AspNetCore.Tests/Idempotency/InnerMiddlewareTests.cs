@@ -20,7 +20,7 @@ public sealed class InnerMiddlewareTests
         await using var app = await IdempotentApp.StartAsync(
             app =>
             {
-                app.Use(async (context, next) =>
+                app.UseIdempotency().Use(async (context, next) =>
                 {
                     try
                     {
@@ -59,7 +59,7 @@ public sealed class InnerMiddlewareTests
                 app.UseExceptionHandler().UseIdempotency().UseCors(cors => cors.AllowAnyOrigin());
                 app.MapPost("/", [Idempotent] string () => throw new FormatException());
             },
-            services => services.AddEndpointLocking().AddCors().AddProblemDetails());
+            services => services.AddRedisLocksWithTestProvider().AddCors().AddProblemDetails());
 
         using var failed = await app.Http.PostWithKeyAsync("", content: null, "Origin: https://shop.test");
 
@@ -79,7 +79,7 @@ public sealed class InnerMiddlewareTests
         await using var app = await IdempotentApp.StartAsync(
             app =>
             {
-                app.UseResponseCompression();
+                app.UseIdempotency().UseResponseCompression();
                 app.MapPost("/", [Idempotent] () => new { Run = ++_runs });
             },
             services: services => services.AddResponseCompression());

@@ -29,7 +29,7 @@ public sealed class KeyTemplateTests
     [Fact]
     public async Task Missing_template_key_returns_400_with_the_placeholder()
     {
-        await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
+        await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}", RequireKey = true });
 
         var response = await SendAsync(app, "");
 
@@ -99,7 +99,7 @@ public sealed class KeyTemplateTests
 
     private Task<TestApp> StartAsync(IdempotentAttribute idempotent) => TestApp.StartBareAsync(
         app => app.MapPost("/", (Payment payment) => ++_runs).RequireIdempotency(idempotent),
-        services => services.AddEndpointLocking().AddEndpointsApiExplorer());
+        services => services.AddRedisLocksWithTestProvider().AddEndpointsApiExplorer());
 
     public sealed record Payment(string Id, int Amount);
 }

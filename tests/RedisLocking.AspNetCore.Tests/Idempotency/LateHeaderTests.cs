@@ -67,7 +67,7 @@ public sealed class LateHeaderTests
     {
         await using var app = await IdempotentApp.StartAsync(app =>
         {
-            app.Use(async (context, next) =>
+            app.UseIdempotency().Use(async (context, next) =>
             {
                 await next(context);
                 context.Response.StatusCode = context.Response.HasStarted ? 202 : 500;

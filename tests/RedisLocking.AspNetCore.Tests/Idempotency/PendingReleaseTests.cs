@@ -103,7 +103,7 @@ public sealed class PendingReleaseTests
             pipeline?.Invoke(app);
             app.MapPost("/orders", handler).RequireLock("order").RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = MaxResponseBytes });
         },
-        services => services.AddEndpointLocking(),
+        services => services.AddRedisLocksWithTestProvider(),
         onKestrel: true);
 
     /// <summary>Sends a request and blocks its first release.</summary>

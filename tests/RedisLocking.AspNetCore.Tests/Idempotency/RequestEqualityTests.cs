@@ -113,7 +113,8 @@ public sealed class RequestEqualityTests
         (await app.Http.PostAsync("", ["a"], Payment).ReadTextAsync()).ShouldBe("Run 2");
     }
 
-    private static Task<TestApp> StartAsync(Delegate handler) => IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency());
+    private static Task<TestApp> StartAsync(Delegate handler) =>
+        IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency(new IdempotentAttribute { WaitMilliseconds = 0 }));
 
     private string Run() => $"Run {Interlocked.Increment(ref _runs)}";
 }

@@ -64,7 +64,7 @@ public sealed class StoreOutageTests
         }
     }
 
-    private Task<TestApp> StartAsync(RedisServer redis) => IdempotentApp.StartAsync(
+    private Task<TestApp> StartAsync(RedisServer redis) => IdempotentApp.StartLegacyAsync(
         app =>
         {
             app.MapPost("/closed", Run).RequireIdempotency();

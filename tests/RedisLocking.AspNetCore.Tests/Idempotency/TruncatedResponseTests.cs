@@ -61,7 +61,7 @@ public sealed class TruncatedResponseTests
                 });
                 app.MapPost("/", [Idempotent(WaitMilliseconds = -1)] () => Results.Created());
             },
-            services => services.AddEndpointLocking().AddProblemDetails());
+            services => services.AddRedisLocksWithTestProvider().AddProblemDetails());
 
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(410);
@@ -155,7 +155,7 @@ public sealed class TruncatedResponseTests
                 RunAfterTimeout(context, _ => Results.Stream(body => body.WriteAsync("id\n"u8.ToArray()).AsTask(), "text/csv")));
             group.MapPost("/stops", (HttpContext context) => RunAfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
         },
-        services => services.AddEndpointLocking().AddRequestTimeouts());
+        services => services.AddRedisLocksWithTestProvider().AddRequestTimeouts());
 
     private T RunAfterTimeout<T>(HttpContext context, Func<int, T> createResult)
     {

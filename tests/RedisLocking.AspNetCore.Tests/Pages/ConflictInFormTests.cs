@@ -20,7 +20,7 @@ public sealed class ConflictInFormTests
         await using var app = await TestApp.StartBareAsync(
             app => app.MapRazorPages().RequireLock(InForm)
                 .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", AtMostOnce = true }),
-            services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+            services => OnlyPages.Add("/Join")(services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>()));
         var form = await BrowserForm.OpenAsync(app, "join");
 
         var page = await ShouldConflictAsync(app, form);
@@ -64,7 +64,7 @@ public sealed class ConflictInFormTests
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => StartBlazorAsync(app =>
         {
-            app.MapPost("/", () => { }).RequireLock(InForm);
+            app.MapPost("/", () => { }).RequireLock(new LockedAttribute("a") { ShowConflictInForm = true });
             app.MapRazorComponents<Club>().ForRoute("/club").RequireLock(new LockedAttribute("a") { ShowConflictInForm = true });
         }));
 
@@ -73,7 +73,7 @@ public sealed class ConflictInFormTests
     }
 
     private static Task<TestApp> StartBlazorAsync(Action<WebApplication> map) =>
-        TestApp.StartBareAsync(app => map((WebApplication)app.UseAntiforgery()), services => services.AddEndpointLocking().AddRazorComponents());
+        TestApp.StartBareAsync(app => map((WebApplication)app.UseAntiforgery()), services => services.AddRedisLocksWithTestProvider().AddRazorComponents());
 
     private static async Task<string> ShouldConflictAsync(TestApp app, BrowserForm form)
     {

@@ -78,7 +78,7 @@ public sealed class DoubleClickTests
     {
         await using var app = await TestApp.StartBareAsync(
             app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(TokenAsKey),
-            services => services.AddEndpointLocking().AddRazorComponents());
+            services => services.AddRedisLocksWithTestProvider().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "club");
         await form.SendAsync("chess");
 
@@ -94,7 +94,7 @@ public sealed class DoubleClickTests
     {
         await using var app = await TestApp.StartBareAsync(
             app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(TokenAsKey),
-            services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorComponents());
+            services => services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "streamed");
 
         // The delay keeps the handler pending, so that the page is streamed in multiple parts.
@@ -145,5 +145,5 @@ public sealed class DoubleClickTests
             pipeline?.Invoke(app);
             app.MapRazorPages().RequireIdempotency(policy);
         },
-        services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+        services => OnlyPages.Add("/Join")(services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>()));
 }

@@ -108,7 +108,7 @@ public sealed class RejectionTests
     public async Task OnRejected_receives_the_reason_and_can_modify_the_problem()
     {
         var rejections = new List<(LockRejectionReason Reason, int? Status, double? RetryAfter)>();
-        await using var app = await StartAsync(locking => locking.OnRejected = (rejected, _) =>
+        await using var app = await TestApp.StartLegacyAsync(MapOrders, locking => locking.OnRejected = (rejected, _) =>
         {
             rejections.Add((rejected.Reason, rejected.ProblemDetails.Status, rejected.RetryAfter?.TotalSeconds));
             rejected.ProblemDetails.Type = "urn:mine";
@@ -189,5 +189,7 @@ public sealed class RejectionTests
     }
 
     private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null) =>
-        TestApp.StartAsync(app => app.MapPost("/orders/{id}", (string id) => "").RequireLock("order:{id}"), locking, services);
+        TestApp.StartAsync(MapOrders, locking, services);
+
+    private static void MapOrders(WebApplication app) => app.MapPost("/orders/{id}", (string id) => "").RequireLock("order:{id}");
 }

@@ -22,7 +22,7 @@ public sealed class EndpointBuildTests
     public async Task Conventions_run_once_and_see_the_original_route(bool hasLock, bool callsUseRouting)
     {
         List<string?> routes = [];
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app =>
+        await using var app = await TestApp.StartAsync(app =>
         {
             if (callsUseRouting)
                 app.UseRouting();
@@ -55,7 +55,7 @@ public sealed class EndpointBuildTests
     {
         IEndpointRouteBuilder root = null!;
         IEndpointRouteBuilder group = null!;
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app =>
+        await using var app = await TestApp.StartAsync(app =>
         {
             root = app;
             group = app.MapGroup("group");
@@ -73,9 +73,9 @@ public sealed class EndpointBuildTests
     [Fact]
     public async Task An_endpoint_that_an_outer_startup_filter_maps_is_served_and_listed_once()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapPost("own", () => "own"),
-            services => services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, MappingFilter>()));
+            services: services => services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, MappingFilter>()));
 
         (await app.Http.PostAsync("added", content: null).ReadTextAsync()).ShouldBe("added");
         app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Count.ShouldBe(2); // "own" and "added".
@@ -84,7 +84,7 @@ public sealed class EndpointBuildTests
     [Fact]
     public async Task A_lock_that_is_added_as_metadata_covers_the_bound_value()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", (LowerCaseModel user) => "ran").WithMetadata(new LockedAttribute("{body:name}")));
 
         await app.Http.PostJsonAsync("", Ann).ReadTextAsync();
@@ -96,7 +96,7 @@ public sealed class EndpointBuildTests
     [Fact]
     public async Task A_lock_in_a_branch_with_separate_routing_covers_the_bound_value()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => MapBranch(app, "/first"));
+        await using var app = await TestApp.StartAsync(app => MapBranch(app, "/first"));
 
         await app.Http.PostJsonAsync("first/users", Ann).ReadTextAsync();
 
@@ -106,7 +106,7 @@ public sealed class EndpointBuildTests
     [Fact]
     public async Task Identical_endpoints_in_two_branches_keep_their_handlers_and_are_reported_at_startup()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app =>
+        await using var app = await TestApp.StartAsync(app =>
         {
             MapBranch(app, "/first");
             MapBranch(app, "/second");

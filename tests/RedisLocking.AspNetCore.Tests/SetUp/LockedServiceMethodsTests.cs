@@ -14,9 +14,9 @@ public sealed class LockedServiceMethodsTests
     [Fact]
     public async Task An_action_of_a_registered_controller_without_a_base_class_is_not_reported_as_a_service_method()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapControllers(),
-            services =>
+            services: services =>
             {
                 services.AddSingleton(new LockedServiceMethods(services));
                 OneController.Add<InvoicesController>(services).AddControllersAsServices();

@@ -10,8 +10,8 @@ namespace RedisLocking.AspNetCore.Tests.Transactions;
 internal static class FencedApp
 {
     /// <summary>
-    /// Starts the application on Kestrel, which returns 500 for an exception. If <paramref name="withMiddleware"/> is true, it calls <c>UseIdempotency</c>
-    /// and <c>UseLocking</c>.
+    /// Starts the application on Kestrel, which returns 500 for an exception. If <paramref name="withMiddleware"/> is true, it calls <c>AddIdempotency</c>,
+    /// <c>UseIdempotency</c> and <c>UseLocking</c> instead of <c>AddRedisLocks</c>.
     /// </summary>
     public static Task<TestApp> StartAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool withMiddleware = false) =>
         TestApp.StartBareAsync(
@@ -29,7 +29,7 @@ internal static class FencedApp
                 if (withMiddleware)
                     collection.AddIdempotency();
                 else
-                    collection.AddEndpointLocking();
+                    collection.AddRedisLocksWithTestProvider();
 
                 services?.Invoke(collection);
             },

@@ -82,7 +82,7 @@ public sealed class FencedControllerTests
 
     private static Task<TestApp> StartAsync() => FencedApp.StartAsync(app => app.MapControllers(), services =>
     {
-        services.AddEndpointLocking(idempotency: options => options.AddPolicy("once", new IdempotencyPolicy { AtMostOnce = true }));
+        services.AddRedisLocksWithTestProvider(idempotency: options => options.AddPolicy("once", new IdempotencyPolicy { AtMostOnce = true }));
         OneController.Add<UsersController>(services).AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
     });
 

@@ -17,7 +17,7 @@ public sealed class ResponseOutsideCommitTests
     [Fact]
     public async Task Idempotent_endpoint_that_only_sends_a_fenced_message_is_logged_once()
     {
-        await using var app = await StartAsync(app =>
+        await using var app = await FencedApp.StartAsync(app =>
         {
             app.MapPost("/one", [Idempotent] (HttpRequest request) => SendAsync(request.HttpContext, new Register()));
             app.MapPost("/two", [Idempotent] (HttpRequest request) => SendAsync(request.HttpContext, new Register()));
@@ -40,7 +40,7 @@ public sealed class ResponseOutsideCommitTests
     [InlineData("the response is not stored")]
     public async Task No_warning_is_logged_if_the_response_does_not_need_the_fenced_commit(string reason)
     {
-        await using var app = await StartAsync(app =>
+        await using var app = await FencedApp.StartAsync(app =>
         {
             var endpoint = app.MapPost("/", (HttpContext context, RecordedDatabase database) => reason switch
             {
@@ -58,13 +58,6 @@ public sealed class ResponseOutsideCommitTests
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
-
-    // IMessageLocks is registered together with a provider. The test application's original provider is then added again, so that it remains in use.
-    private static Task<TestApp> StartAsync(Action<WebApplication> map) => FencedApp.StartAsync(map, services =>
-    {
-        var locks = services.Single(service => service.ServiceType == typeof(ILockProvider));
-        services.AddInMemoryLocking().Add(locks);
-    });
 
     private static Task<IResult> SendAsync(HttpContext context, object message, Func<Task<IResult>>? handler = null) =>
         context.RequestServices.GetRequiredService<IMessageLocks>()

@@ -191,7 +191,7 @@ public sealed class BadInputTests
         return await new StreamReader(stream).ReadToEndAsync().WithTestTimeout();
     }
 
-    private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, bool onKestrel = false) => TestApp.StartAsync(
+    private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, bool onKestrel = false) => TestApp.StartLegacyAsync(
         app =>
         {
             app.MapPost("/body", () => "").RequireLock("a:{body:user.email}");

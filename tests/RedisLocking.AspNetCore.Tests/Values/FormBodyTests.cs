@@ -12,12 +12,15 @@ namespace RedisLocking.AspNetCore.Tests.Values;
 [Tier.Unit]
 public sealed class FormBodyTests
 {
+    // AddRedisLocks requires WhenValueIsMissing if a handler reads the value without model binding.
+    private static readonly LockedAttribute AlbumLock = new("album:{form:album}") { WhenValueIsMissing = WhenValueIsMissing.Reject };
+
     private const int FileLength = 300_000;
 
     [Fact]
     public async Task Handler_can_stream_the_whole_upload_after_the_lock_reads_the_form()
     {
-        await using var app = await TestApp.StartAsync(app => app.MapPost("/", StreamAsync).RequireLock("album:{form:album}"), onKestrel: true);
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", StreamAsync).RequireLock(AlbumLock), onKestrel: true);
 
         using var response = await app.Http.PostAsync("", CreateUpload());
 
@@ -44,7 +47,7 @@ public sealed class FormBodyTests
                 var restOfFirst = await first.ReadToEndAsync();
                 var restOfSecond = await second.ReadToEndAsync();
                 return result.Append(restOfFirst.Length + restOfSecond.Length).ToString();
-            }).DisableAntiforgery().RequireLock("album:{form:album}"),
+            }).DisableAntiforgery().RequireLock(AlbumLock),
             onKestrel: true);
 
         using var response = await app.Http.PostAsync("", CreateUpload());
@@ -60,7 +63,7 @@ public sealed class FormBodyTests
         {
             using var body = new StreamReader(request.Body);
             return await body.ReadToEndAsync();
-        }).RequireLock("album:{form:album}"));
+        }).RequireLock(AlbumLock));
 
         using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([new("album", "summer")]));
 

@@ -101,7 +101,8 @@ public sealed class JsonValueTests
     private static async Task CompareAsync(string body, Func<WebApplication, IEndpointConventionBuilder> map, Action<IServiceCollection>? services = null)
     {
         // Use the hash modifier, so that the value can contain any character.
-        await using var app = await TestApp.StartAsync(app => map(app).RequireLock("{body:user.email|hash}"), services: services);
+        var locked = new LockedAttribute("{body:user.email|hash}") { WhenValueIsMissing = WhenValueIsMissing.Reject };
+        await using var app = await TestApp.StartAsync(app => map(app).RequireLock(locked), services: services);
         await using var unlocked = await TestApp.StartAsync(app => map(app), services: services);
         using var bound = await unlocked.Http.PostJsonAsync("", body);
         var value = await bound.Content.ReadAsStringAsync();

@@ -99,7 +99,7 @@ public sealed class MissingValueTests
     [Fact]
     public async Task Browser_error_page_shows_the_field_name_instead_of_the_placeholder()
     {
-        await using var app = await TestApp.StartAsync(app => app.MapPost("/", () => { }).RequireLock("register:{form:Input.Email|trim|upper}"));
+        await using var app = await TestApp.StartLegacyAsync(app => app.MapPost("/", () => { }).RequireLock("register:{form:Input.Email|trim|upper}"));
         app.Http.DefaultRequestHeaders.Add("Accept", "text/html");
 
         using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([]));
@@ -107,7 +107,7 @@ public sealed class MissingValueTests
         WebUtility.HtmlDecode(await response.Content.ReadAsStringAsync()).ShouldContain("<p>The value of 'Email' is missing or empty.</p>");
     }
 
-    private static Task<TestApp> StartRegistrationAsync() => TestApp.StartAsync(app => app
+    private static Task<TestApp> StartRegistrationAsync() => TestApp.StartLegacyAsync(app => app
         .MapPost("/", (ILockLeaseAccessor held) => Results.Text(held.Lease is null ? "no lease" : "lease", statusCode: 422))
         .RequireLock("register:{body:email|lower}", Proceed));
 }

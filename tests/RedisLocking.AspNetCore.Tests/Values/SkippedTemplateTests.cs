@@ -16,7 +16,7 @@ public sealed class SkippedTemplateTests
     [Fact]
     public async Task Each_missing_placeholder_is_logged_once_even_if_another_template_has_its_value()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapPost("/{id}", [Locked("order:{id}", "wallet:{claim:uid}", "cart:{cookie:cart}")] (int id) => "ran"));
 
         // Send two requests, to verify that each warning is logged only once.
@@ -36,7 +36,7 @@ public sealed class SkippedTemplateTests
         WhenValueIsMissing whenMissing, int statusWithoutId)
     {
         var locked = new LockedAttribute("order:{id}", "coupon:{query:coupon|lower}") { OptionalValues = ["query:coupon"], WhenValueIsMissing = whenMissing };
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (int? id, string? coupon) => "ran").RequireLock(locked));
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", (int? id, string? coupon) => "ran").RequireLock(locked));
 
         await app.Http.PostAsync("?id=1", content: null).ReadTextAsync();
         await app.Http.PostAsync("?id=2&coupon=free", content: null).ReadTextAsync();
@@ -49,7 +49,7 @@ public sealed class SkippedTemplateTests
     [Fact]
     public async Task Startup_fails_if_an_optional_value_matches_no_placeholder()
     {
-        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAcceptingAnyValueAsync(
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
             app => app.MapPost("/", [Locked("cart:{cookie:cart}", OptionalValues = ["cart"])] () => "ran")));
 
         failure.Message.ShouldContain("OptionalValues of [Locked] contains 'cart', which matches no placeholder.");
@@ -68,9 +68,9 @@ public sealed class SkippedTemplateTests
     [Fact]
     public async Task A_missing_claim_is_not_logged_if_an_authorization_filter_redirects_the_request()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapControllers(),
-            services => OneController.Add<WalletController>(services).AddMvcOptions(options => options.Filters.Add(new ChallengeFilter())));
+            services: services => OneController.Add<WalletController>(services).AddMvcOptions(options => options.Filters.Add(new ChallengeFilter())));
 
         (await app.Http.PostAsync("wallet", content: null).GetStatusAsync()).ShouldBe(302);
 
@@ -103,7 +103,7 @@ public sealed class SkippedTemplateTests
     [Fact]
     public async Task A_string_header_that_only_the_lock_reads_is_not_reported_at_startup()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", [Locked("site:{header:Host|lower}")] () => "ran"));
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", [Locked("site:{header:Host|lower}")] () => "ran"));
 
         app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
@@ -113,7 +113,7 @@ public sealed class SkippedTemplateTests
         services =>
         {
             OneController.Add<ShopController>(services).AddMvcOptions(options => options.Filters.Add(new SignInFilter()));
-            services.AddEndpointLocking(options => options.AddValue("basket", context => context.User.FindFirstValue("sub")));
+            services.AddRedisLocksWithTestProvider(options => options.AddValue("basket", context => context.User.FindFirstValue("sub")));
             services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = acceptsAnyValue);
         });
 

@@ -126,6 +126,19 @@ public sealed class AddFenceTests
     }
 
     [Fact]
+    public void AddFence_and_AddFencing_have_opposite_defaults()
+    {
+        List<(bool GuardOwnTransactions, bool RemoveOldRows, bool StoreAnswers)> defaults = [];
+
+        new ServiceCollection().AddFence<ShopDb>(Capture);
+        new ServiceCollection().AddFencing<ShopDb>(Capture);
+
+        defaults.ShouldBe([(true, true, false), (false, false, true)]);
+
+        void Capture(DbContextFencingOptions options) => defaults.Add((options.GuardOwnTransactions, options.RemoveOldRows, options.StoreAnswers));
+    }
+
+    [Fact]
     public void AddFence_throws_after_a_previous_AddFencing_call()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());

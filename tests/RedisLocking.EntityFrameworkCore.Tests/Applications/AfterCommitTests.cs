@@ -21,7 +21,7 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(Log).AddDbContext<ShopDb>(Database.Configure);
-        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>();
         var app = DisposeAfterTest(builder.Build());
         app.Use((context, next) =>
             InTransactionIfAsync(

@@ -24,7 +24,7 @@ public static class Shop
             mediator.TypeEvaluator = type => type.Namespace != typeof(Adoption.Site).Namespace; // Those requests belong to other applications.
             mediator.RegisterServicesFromAssemblyContaining<Buy>().AddBehavior<Validator>();
         });
-        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddMediatRLocking().AddFencing<ShopDb>();
+        builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>(options => options.StoreAnswers = true);
         builder.Services.AddTransient<IPipelineBehavior<Buy, int>, TransactionBehavior>();
 
         var app = builder.Build();

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
@@ -56,7 +57,6 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
     [Fact]
     public async Task RemoveOldRows_removes_old_fence_rows_and_expired_responses()
     {
-        Scope = NewScope(options => options.RemoveOldRows = true);
         await BeginAsync(Lease);
         await RunAsync(transaction => transaction.KeepAsync(Response));
 
@@ -64,7 +64,7 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
         await Db.Database.ExecuteSqlRawAsync("UPDATE lock_fence SET guarded_at = '2001-01-01'");
         await Db.Database.ExecuteSqlRawAsync("UPDATE idempotent_answers SET ends_at = '2001-01-01'");
         await RunAsync(_ => Task.CompletedTask, FakeLease.New());
-        var cleanup = Scope.GetServices<IHostedService>().ShouldHaveSingleItem();
+        var cleanup = Scope.GetServices<IHostedService>().Where(service => service is not StartupCheckService).ShouldHaveSingleItem();
 
         await cleanup.StartAsync(CancellationToken.None);
 

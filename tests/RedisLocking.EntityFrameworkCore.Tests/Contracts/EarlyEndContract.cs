@@ -139,7 +139,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
-        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>();
+        builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>(options => options.StoreAnswers = true);
         var app = DisposeAfterTest(builder.Build());
         app.Use((context, next) =>
         {

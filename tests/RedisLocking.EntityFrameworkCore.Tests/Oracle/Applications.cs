@@ -62,8 +62,10 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         else
             services.AddDbContext<OracleDb>(ConfigureOptions, optionsLifetime: ServiceLifetime.Singleton);
 
-        if (fencing != Fencing.None)
-            services.AddFencing<OracleDb>(options => options.GuardOwnTransactions = fencing == Fencing.OwnTransactions);
+        if (fencing == Fencing.OwnTransactions)
+            services.AddFence<OracleDb>();
+        else if (fencing != Fencing.None)
+            services.AddFencing<OracleDb>();
         return services.BuildServiceProvider(validateScopes: true);
 
         void ConfigureOptions(DbContextOptionsBuilder options) =>

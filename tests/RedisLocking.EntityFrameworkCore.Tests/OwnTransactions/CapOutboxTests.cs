@@ -59,7 +59,7 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
             .AddSingleton<ILoggerFactory>(Log)
             .AddInMemoryLocking()
             .AddDbContext<ShopDb>(Database.Configure)
-            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)
+            .AddFence<ShopDb>()
             .AddCap(cap => cap.UsePostgreSql(Database.ConnectionString).RegisterExtension(_broker));
         var host = builder.Build();
         await host.Services.GetRequiredService<IStorageInitializer>().InitializeAsync(CancellationToken.None);

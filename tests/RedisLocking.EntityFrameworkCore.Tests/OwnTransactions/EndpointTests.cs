@@ -76,7 +76,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(Log).AddProblemDetails().AddDbContext<ShopDb>(Database.Configure);
-        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>();
         var app = DisposeAfterTest(builder.Build());
         app.UseExceptionHandler();
         app.Use(middleware ?? ((context, next) => next(context)));

@@ -193,7 +193,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
             .AddSingleton<ILoggerFactory>(Log)
             .AddInMemoryLocking()
             .AddDbContext<HiLoDb>(Database.Configure)
-            .AddFencing<HiLoDb>(options => options.GuardOwnTransactions = true);
+            .AddFence<HiLoDb>();
         Scope = CreateScope(services);
         var product = new Product();
 

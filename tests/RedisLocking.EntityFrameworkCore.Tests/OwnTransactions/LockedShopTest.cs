@@ -38,7 +38,7 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
             .AddSingleton<TimeProvider>(Time)
             .AddTestLocking()
             .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
-            .AddFencing<ShopDb>(options =>
+            .AddFence<ShopDb>(options =>
             {
                 options.GuardOwnTransactions = guards;
                 options.IdleLimit = idleLimit;

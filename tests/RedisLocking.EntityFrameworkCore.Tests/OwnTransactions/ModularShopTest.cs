@@ -18,16 +18,8 @@ public abstract class ModularShopTest(Databases databases, Provider provider) : 
             .AddTestLocking()
             .AddDbContext<ShopDb>(Database.Configure)
             .AddDbContext<ModuleDb>(Database.Configure)
-            .AddFencing<ModuleDb>(options =>
-            {
-                options.GuardOwnTransactions = true;
-                options.RecordTokenOnAcquire = moduleRecordsOnAcquire;
-            })
-            .AddFencing<ShopDb>(options =>
-            {
-                options.GuardOwnTransactions = true;
-                options.RecordTokenOnAcquire = recordsOnAcquire;
-            });
+            .AddFence<ModuleDb>(options => options.RecordTokenOnAcquire = moduleRecordsOnAcquire)
+            .AddFence<ShopDb>(options => options.RecordTokenOnAcquire = recordsOnAcquire);
         Scope = CreateScope(services);
     }
 }

@@ -27,7 +27,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
     public async Task Lock_is_held_until_both_contexts_have_saved(bool savesShopFirst)
     {
         StartWith(services => services.AddDbContext<ShopDb>(Database.Configure).AddDbContext<OtherDb>(Database.Configure)
-            .AddFencing<OtherDb>(options => options.GuardOwnTransactions = true));
+            .AddFence<OtherDb>());
         DbContext[] contexts = [Db, Scope.GetRequiredService<OtherDb>()];
         await RunLockedAsync(async () =>
         {
@@ -64,7 +64,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
         var services = addContexts(new ServiceCollection())
             .AddSingleton<ILoggerFactory>(Log)
             .AddInMemoryLocking()
-            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+            .AddFence<ShopDb>();
         Scope = CreateScope(services);
     }
 

@@ -2,7 +2,7 @@ using Microsoft.Data.SqlClient;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
-/// <summary>The base class for tests with a dedicated product, whose stock is 100, and an application that has called <c>AddFencing</c>.</summary>
+/// <summary>The base class for tests with a dedicated product, whose stock is 100, and an application that has called <c>AddFence</c>.</summary>
 public abstract class ShopTest(Databases databases, Provider provider) : IAsyncLifetime
 {
     private static int _lastId;
@@ -67,7 +67,11 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
         var services = new ServiceCollection()
             .AddLogging()
             .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
-            .AddFencing<ShopDb>(configure);
+            .AddFence<ShopDb>(options =>
+            {
+                options.StoreAnswers = true;
+                configure?.Invoke(options);
+            });
         return CreateScope(services);
     }
 

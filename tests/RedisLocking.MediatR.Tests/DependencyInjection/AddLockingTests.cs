@@ -7,7 +7,7 @@ namespace RedisLocking.MediatR.Tests.DependencyInjection;
 [Tier.Unit]
 public sealed class AddLockingTests : IAsyncDisposable
 {
-    private readonly TestApp _app = new();
+    private readonly TestApp _app = new(isLegacy: true);
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
@@ -50,7 +50,7 @@ public sealed class AddLockingTests : IAsyncDisposable
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
 
         // With the policy defined, the same request is valid.
-        await using var other = new TestApp();
+        await using var other = new TestApp(isLegacy: true);
         other.Handle<PayWithWait, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));
         await other.StartAsync();
     }

@@ -162,9 +162,10 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     [Fact]
     public async Task Invalid_placeholder_value_throws_before_the_handler_runs()
     {
-        _app.Handle<Register, string>(_ => throw new InvalidDataException("It ran."));
+        await using var app = new TestApp(isLegacy: true);
+        app.Handle<Register, string>(_ => throw new InvalidDataException("It ran."));
 
-        var exception = await Should.ThrowAsync<LockTemplateValueException>(_app.Sender.Send(new Register("a\0b")));
+        var exception = await Should.ThrowAsync<LockTemplateValueException>(app.Sender.Send(new Register("a\0b")));
 
         exception.Message.ShouldBe("The value of {UserName|trim|lower} contains a control character.");
     }

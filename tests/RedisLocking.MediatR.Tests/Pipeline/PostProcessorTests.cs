@@ -47,7 +47,7 @@ public sealed class PostProcessorTests
 
     private TestApp CreateApp(Action<MediatRServiceConfiguration> configure)
     {
-        var app = new TestApp(configure);
+        var app = new TestApp(configure, isLegacy: true);
         app.Services.AddSingleton<ILoggerFactory>(new ListLoggerFactory(_log));
         return app.Handle<Pay, Receipt>(_ => new Receipt()).Handle<Inspect, Receipt>(_ => new Receipt());
     }

@@ -13,9 +13,9 @@ public sealed class WrappedExceptionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lost_lease_throws_LockLostException_if_a_behavior_wraps_the_cancellation(bool callsAddLocking)
+    public async Task Lost_lease_throws_LockLostException_if_a_behavior_wraps_the_cancellation(bool isLegacy)
     {
-        await using var app = new TestApp(pipeline => AddWrapping(callsAddLocking ? pipeline.AddLocking() : pipeline));
+        await using var app = new TestApp(AddWrapping, isLegacy);
 
         var lost = await Should.ThrowAsync<LockLostException>(SendAsync(app, new OperationCanceledException()));
 

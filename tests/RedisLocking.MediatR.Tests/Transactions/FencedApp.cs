@@ -9,9 +9,9 @@ internal static class FencedApp
 {
     public static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
-    public static TestApp Create(Action<MediatRServiceConfiguration>? configure = null)
+    public static TestApp Create(Action<MediatRServiceConfiguration>? configure = null, bool isLegacy = false)
     {
-        var app = new TestApp(configure);
+        var app = new TestApp(configure, isLegacy);
         app.Services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<IAnswerStore>()));
         app.Services.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
         app.Services.Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort }));

@@ -16,22 +16,16 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool usesAddMediatRLocking)
+    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool isLegacy)
     {
-        if (usesAddMediatRLocking)
-        {
-            // Replace the behavior that TestApp registers through AddLocking.
-            _app.Services.AddMediatRLocking();
-            _app.Services.Remove(_app.Services.Single(service => service.ImplementationType == typeof(LockingBehavior<,>)));
-        }
+        await using var app = FencedApp.Create(isLegacy: isLegacy);
+        await app.StartAsync();
+        app.GetDatabase().Before["commit"] = () => app.ShouldBeHeldAsync("a");
 
-        await _app.StartAsync();
-        _app.GetDatabase().Before["commit"] = () => _app.ShouldBeHeldAsync("a");
+        (await app.Sender.Send(new Fence("a", app.CreateStep("write")))).ShouldBe("done");
 
-        (await _app.Sender.Send(new Fence("a", _app.CreateStep("write")))).ShouldBe("done");
-
-        _app.GetDatabase().Steps.ShouldBe("begin, guard a, write, commit");
-        await _app.ShouldBeFreeAsync("a");
+        app.GetDatabase().Steps.ShouldBe("begin, guard a, write, commit");
+        await app.ShouldBeFreeAsync("a");
     }
 
     [Theory]
@@ -181,10 +175,11 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task Fenced_request_fails_when_the_pipeline_does_not_capture_the_sender_scope()
     {
-        _app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
+        await using var app = FencedApp.Create(isLegacy: true);
+        app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
 
-        (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.CreateStep("write")))))
+        (await Should.ThrowAsync<InvalidOperationException>(app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
+        (await Should.ThrowAsync<InvalidOperationException>(() => app.Sender.Send(new Fence("a", app.CreateStep("write")))))
             .Message.ShouldContain("AddRedisLocks");
     }
 

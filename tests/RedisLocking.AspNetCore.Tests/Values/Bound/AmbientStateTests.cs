@@ -21,13 +21,13 @@ public sealed class AmbientStateTests
     [InlineData("action", " Ann", "filter-handler", 3)]
     public async Task A_lazy_result_sees_the_ambient_state_of_the_handler(string path, string name, string expected, int acquisitions)
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app =>
             {
                 app.MapControllers();
                 app.MapPost("minimal", [Locked("{body:name}")] (LowerCaseModel user) => SetStateAndQuery());
             },
-            services => OneController.Add<TenantController>(services));
+            services: services => OneController.Add<TenantController>(services));
         app.Locks.AcquiresAsynchronously = true;
 
         var response = await app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""").ReadTextAsync();

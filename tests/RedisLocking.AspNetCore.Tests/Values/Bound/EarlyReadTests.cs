@@ -47,7 +47,7 @@ public sealed class EarlyReadTests
     [Fact]
     public async Task A_connection_reset_during_the_body_results_in_400()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app =>
+        await using var app = await TestApp.StartAsync(app =>
         {
             app.Use((context, next) =>
             {
@@ -63,7 +63,7 @@ public sealed class EarlyReadTests
     [Fact]
     public async Task Reject_passes_a_large_body_to_model_binding_if_any_value_is_accepted()
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("{body:name}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (LowerCaseModel user) => "ran"));
 
         (await app.Http.PostJsonAsync("", LargeBody).GetStatusAsync()).ShouldBe(200);
@@ -79,7 +79,7 @@ public sealed class EarlyReadTests
     [InlineData("action", "{")]
     public async Task A_missing_value_results_in_400_if_a_constructor_uses_the_lease(string path, string json)
     {
-        await using var app = await TestApp.StartAsync(MapLeaseUsers, services: AddLeaseUsers);
+        await using var app = await TestApp.StartLegacyAsync(MapLeaseUsers, services: AddLeaseUsers);
 
         await (await app.Http.PostJsonAsync(path, json)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
@@ -89,13 +89,13 @@ public sealed class EarlyReadTests
     [InlineData("action")]
     public async Task A_large_body_results_in_413_if_a_constructor_uses_the_lease(string path)
     {
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(MapLeaseUsers, AddLeaseUsers);
+        await using var app = await TestApp.StartAsync(MapLeaseUsers, services: AddLeaseUsers);
 
         await (await app.Http.PostJsonAsync(path, LargeBody)).ShouldBeProblemAsync(HttpStatusCode.RequestEntityTooLarge);
     }
 
     private static Task<TestApp> StartControllerAsync() =>
-        TestApp.StartAcceptingAnyValueAsync(app => app.MapControllers(), services => OneController.Add<LimitedController>(services), onKestrel: true);
+        TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<LimitedController>(services), onKestrel: true);
 
     private static void AddLeaseUsers(IServiceCollection services) => OneController.Add<LeaseController>(services.AddScoped<TokenReader>());
 

@@ -28,7 +28,7 @@ public sealed class LateLockTests
         string? lockAfterHandler = null;
         await using var app = await TestApp.StartAsync(app =>
         {
-            app.Use(async (context, next) =>
+            app.UseLocking().Use(async (context, next) =>
             {
                 await next(context);
                 lockAfterHandler = new LockLeaseAccessor().Find("ann")?.Name.Value;
@@ -153,7 +153,7 @@ public sealed class LateLockTests
         await using var app = await TestApp.StartBareAsync(
             app => app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user, IMessageLocks locks) =>
                 locks.RunAsync(new Register(user.Name!), _ => Task.FromResult("ran"))),
-            services => services.AddEndpointLocking().AddInMemoryLocking());
+            services => services.AddRedisLocksWithTestProvider().AddInMemoryLocking());
 
         (await app.Http.PostJsonAsync("", Ann).ReadTextAsync()).ShouldBe("ran");
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();

@@ -58,7 +58,7 @@ public sealed class ListTests
             OptionalValues = ["body:coupon", "cookie:basket"],
             WhenValueIsMissing = whenMissing,
         };
-        await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (Batch batch) => "ran").RequireLock(locked));
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", (Batch batch) => "ran").RequireLock(locked));
 
         await app.Http.PostJsonAsync("", """{"ids":[7,8]}""").ReadTextAsync();
 
@@ -68,7 +68,7 @@ public sealed class ListTests
     [Fact]
     public async Task A_request_with_a_valid_list_is_rejected_with_the_placeholder_that_is_missing()
     {
-        await using var app = await TestApp.StartAsync(
+        await using var app = await TestApp.StartLegacyAsync(
             app => app.MapPost("/", [Locked("order:{body:ids}", "coupon:{body:coupon}")] (Batch batch) => "ran"));
 
         var problem = await (await app.Http.PostJsonAsync("", """{"ids":[7,8]}""")).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
@@ -76,7 +76,7 @@ public sealed class ListTests
         problem.GetDetail().ShouldBe("The value of {body:coupon} is missing or empty.");
     }
 
-    private static Task<TestApp> StartAsync() => TestApp.StartAcceptingAnyValueAsync(app =>
+    private static Task<TestApp> StartAsync() => TestApp.StartAsync(app =>
     {
         app.MapPost("orders", [Locked("order:{id}")] ([FromQuery] int[] id) => "ran");
         app.MapPost("seats", [Locked("{row}:{seat}")] ([FromQuery] int[] row, [FromQuery] int[] seat) => "ran");

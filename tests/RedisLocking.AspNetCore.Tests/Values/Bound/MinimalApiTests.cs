@@ -58,7 +58,7 @@ public sealed class MinimalApiTests
     [Fact]
     public async Task Locked_handler_runs_even_if_the_status_code_is_already_an_error()
     {
-        await using var app = await TestApp.StartAsync(app =>
+        await using var app = await TestApp.StartLegacyAsync(app =>
         {
             app.Use((context, next) =>
             {
@@ -79,7 +79,7 @@ public sealed class MinimalApiTests
     [InlineData(true)]
     public async Task Binding_failure_response_identifies_the_missing_placeholder(bool throwOnBadRequest)
     {
-        await using var app = await TestApp.StartAsync(
+        await using var app = await TestApp.StartLegacyAsync(
             app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
             services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throwOnBadRequest));
 

@@ -49,7 +49,7 @@ public sealed class BinderTests
     public async Task Upload_is_not_buffered_for_a_route_placeholder()
     {
         var wasBuffered = true;
-        await using var app = await StartAsync<int>(map: app => app.Use((context, next) =>
+        await using var app = await StartAsync<int>(map: app => app.UseLocking().Use((context, next) =>
         {
             wasBuffered = context.Request.Body.CanSeek;
             return next(context);
@@ -113,7 +113,7 @@ public sealed class BinderTests
     [Fact]
     public async Task Startup_warns_about_a_property_that_the_body_model_lacks()
     {
-        await using var app = await TestApp.StartAsync(
+        await using var app = await TestApp.StartLegacyAsync(
             app => app.MapPost("/", (NewUser user) => { }).RequireLock("{body:userName|lower}", "{body:user_name|lower}"),
             services: services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower));
 

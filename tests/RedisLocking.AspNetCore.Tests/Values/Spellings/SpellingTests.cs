@@ -111,7 +111,7 @@ public sealed class SpellingTests
                 });
                 app.MapControllers();
             },
-            services => OneController.Add<SpelledController<decimal>>(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+            services => OneController.Add<SpelledController<decimal>>(services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>()));
 
         await app.Http.PostAsync("controller/form", new StringContent(form, encoding: null, "application/x-www-form-urlencoded"));
 

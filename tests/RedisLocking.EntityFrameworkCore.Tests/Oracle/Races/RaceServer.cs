@@ -18,12 +18,8 @@ internal sealed class RaceServer : IAsyncDisposable
             : database;
         Services = new ServiceCollection().AddSingleton<ILoggerFactory>(_log).AddLogging().AddTestLocking(locks)
             .AddDbContextFactory<ShopDb>(Configure).AddDbContext<ModuleDb>(Configure).AddDbContext<ReportDb>(Configure)
-            .AddFencing<ShopDb>(options =>
-            {
-                options.GuardOwnTransactions = true;
-                options.RecordTokenOnAcquire = recordsOnAcquire;
-            })
-            .AddFencing<ModuleDb>(options => options.GuardOwnTransactions = true)
+            .AddFence<ShopDb>(options => options.RecordTokenOnAcquire = recordsOnAcquire)
+            .AddFence<ModuleDb>()
             .BuildServiceProvider(validateScopes: true);
     }
 

@@ -23,7 +23,7 @@ internal sealed class Server : IAsyncDisposable
                 options.AddInterceptors(MomentWatcher.Instance).ConfigureWarnings(warnings => warnings.Ignore(RelationalEventId.PendingModelChangesWarning));
             });
         if (hasFencing)
-            services.AddFencing<StoreDb>(options => options.GuardOwnTransactions = true);
+            services.AddFence<StoreDb>();
         Services = services.BuildServiceProvider(validateScopes: true);
     }
 

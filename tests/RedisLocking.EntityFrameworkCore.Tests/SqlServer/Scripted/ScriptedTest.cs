@@ -43,11 +43,7 @@ public abstract class ScriptedTest : IAsyncDisposable
             .AddSingleton<TimeProvider>(new ManualTime(DateTimeOffset.UtcNow))
             .AddInMemoryLocking()
             .AddDbContextFactory<ShopDb>(options => options.IgnoreManyProviders().UseSqlServer($"{Endpoint.ConnectionString};{settings}", provider))
-            .AddFencing<ShopDb>(options =>
-            {
-                options.GuardOwnTransactions = true;
-                fence?.Invoke(options);
-            })
+            .AddFence<ShopDb>(fence)
             .BuildServiceProvider();
         _scope = _services.CreateAsyncScope();
     }
