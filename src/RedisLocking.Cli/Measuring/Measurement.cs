@@ -27,7 +27,7 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
         $"""
         round trip  p50 {FormatSeconds(RoundTrip.P50)}, p99 {FormatSeconds(RoundTrip.P99)} ({RoundTrip.Count} renewals)
         handoff     p50 {FormatSeconds(HandOff.P50)}, p99 {FormatSeconds(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
-        TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: thirty slow round trips fit into it, so some can fail.
+        TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: at least 30 times the p99 round trip, to allow for retries.
                     The default of 30s suits most jobs. A shorter TTL releases the lock sooner after a crash, and loses it sooner in an outage.
                     In production, do not go below 3s, because one slow call can take 2s.
         """;

@@ -66,7 +66,7 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
     [Fact]
     public async Task Bench_text_output_recommends_a_TTL() =>
-        (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: thirty slow round trips fit into it");
+        (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: at least 30 times the p99 round trip");
 
     // The benchmark chooses a random lock name, and verifies that the response contains it.
     private static ScriptedService.Response CreateAcquiredResponse(string path)
