@@ -13,15 +13,15 @@ internal sealed class ListCommand
     public Command Create(CommandHost host)
     {
         var command = new Command("list", "Lists the held locks with their holders and the number of waiters") { _prefix };
-        host.SetAction(command, (parsed, backend, report) => ListAsync(parsed.GetValue(_prefix) ?? "", backend, report));
+        host.SetAction(command, (parsed, backend, report) => ListAsync(parsed.GetValue(_prefix) ?? "", backend, report, host.Clock));
         return command.WithExamples("redislock list", "redislock list nightly- --json");
     }
 
-    private static async Task<int> ListAsync(string prefix, ILockBackend backend, Report report)
+    private static async Task<int> ListAsync(string prefix, ILockBackend backend, Report report, TimeProvider clock)
     {
         var locks = await LockList.ReadAsync(backend, prefix, CancellationToken.None).ConfigureAwait(false);
         if (report.IsInteractive)
-            TerminalLockTable.Write(locks);
+            TerminalLockTable.Write(locks, clock.GetUtcNow());
         else if (report.IsJson)
             report.WriteJson(locks, CommandJson.Default.IReadOnlyListLockView);
         else

@@ -5,10 +5,9 @@ using RedisLocking.Cli.Values;
 namespace RedisLocking.Cli.Tables;
 
 /// <summary>Represents one row of a lock list: a holder of a lock, or a lock without holders.</summary>
-internal sealed record LockRow(string Lock, string Type, string Holder, string ExpiresIn, string Waiters)
+internal sealed record LockRow(string Lock, string Type, string Holder, string ExpiresIn, string Waiters, DateTimeOffset? Since = null)
 {
-    public static readonly IReadOnlyList<string> Titles = ["lock", "type", "held by", "expires in", "waiting"];
-
+    /// <summary>Gets the columns of piped output. Programs depend on their number and order.</summary>
     public IReadOnlyList<string> Cells => [Lock, Type, Holder, ExpiresIn, Waiters];
 
     /// <summary>Creates the rows for a list of locks.</summary>
@@ -29,7 +28,7 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
         return lockView.Holders.Select(holder =>
         {
             var typeAndMode = holder.Mode is { } mode ? $"{type} ({mode})" : type;
-            return new LockRow(name, typeAndMode, formatHolder(holder), FormatExpiration(holder), waiters);
+            return new LockRow(name, typeAndMode, formatHolder(holder), FormatExpiration(holder), waiters, holder.Since);
         });
     }
 

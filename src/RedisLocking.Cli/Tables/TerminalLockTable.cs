@@ -1,4 +1,5 @@
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Values;
 using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
@@ -6,14 +7,23 @@ namespace RedisLocking.Cli.Tables;
 /// <summary>Shows locks as a table on a terminal.</summary>
 internal static class TerminalLockTable
 {
-    public static void Write(IReadOnlyList<LockView> locks)
+    private static readonly string[] Titles = ["lock", "type", "held by", "held for", "expires in", "waiting"];
+
+    public static void Write(IReadOnlyList<LockView> locks, DateTimeOffset now)
     {
         if (locks.Count == 0)
             AnsiConsole.WriteLine("no locks are held");
         else
-            AnsiConsole.Write(Create(locks));
+            AnsiConsole.Write(Create(locks, now));
     }
 
-    public static Table Create(IReadOnlyList<LockView> locks) =>
-        TextTable.Create(LockRow.Titles, LockRow.CreateRows(locks, LockRow.FormatHolderForTerminal).Select(row => row.Cells));
+    public static Table Create(IReadOnlyList<LockView> locks, DateTimeOffset now) =>
+        TextTable.Create(Titles, LockRow.CreateRows(locks, LockRow.FormatHolderForTerminal).Select(row => GetCells(row, now)));
+
+    private static string[] GetCells(LockRow row, DateTimeOffset now) =>
+        [row.Lock, row.Type, row.Holder, FormatAge(now - row.Since), row.ExpiresIn, row.Waiters];
+
+    // The age is negative if the holder's clock is ahead of this machine's.
+    private static string FormatAge(TimeSpan? age) =>
+        age is { Ticks: var ticks } ? DurationText.FormatRounded(TimeSpan.FromTicks(Math.Max(ticks, 0))) : "";
 }

@@ -17,6 +17,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         var output = await RunInTerminalAsync("", "list", "table:");
 
         output.ShouldContain("held by");
+        output.ShouldContain("held for");
         output.ShouldContain("table:[red]a");
         output.ShouldContain("[o]");
     }
@@ -74,7 +75,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
     private async Task<string> RunInTerminalAsync(string input, params string[] arguments)
     {
-        var command = string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
+        var command = "stty cols 120 rows 40; " + string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
         var start = new ProcessStartInfo("script", ["-qec", command, "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         start.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
