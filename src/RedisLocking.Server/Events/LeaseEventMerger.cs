@@ -34,6 +34,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
     private readonly RecentTimeCache _endTimesByLeaseId = new(EndRetention);
     private readonly RecentTimeCache _lastEndTimesByName = new(EndRetention);
     private bool _hasPolled;
+    private DateTimeOffset _previousPollStartedAt;
 
     /// <summary>Applies an event that a service instance reported.</summary>
     public void Apply(LockEvent lockEvent)
@@ -46,7 +47,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
                 case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
                     var isNewLease = !_endTimesByLeaseId.Contains(id) && leases.Find(id) is null;
                     if (isNewLease)
-                        StartLease(lockEvent, id, GetExpiration(lockEvent));
+                        StartLease(lockEvent, id, GetExpiration(lockEvent), lockEvent.At);
                     break;
 
                 case LockEventType.Forced:
@@ -98,6 +99,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
                 ApplyHolder(info, holder, now);
             leases.AdjustMetric(truncated.Values);
             _hasPolled = true;
+            _previousPollStartedAt = startedAt;
         }
     }
 
@@ -133,7 +135,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner);
         if (_hasPolled)
         {
-            StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn);
+            StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn, EstimateAcquisitionTime(info.Name.Value, holder, now));
         }
         else
         {
@@ -143,7 +145,21 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         }
     }
 
-    private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires)
+    /// <summary>
+    /// Returns the time at which a lease that a poll found was acquired. <see cref="LockHolder.Since"/> includes the wait and uses the holder's clock, so
+    /// the result is limited to the period since the previous poll and the lock's last release.
+    /// </summary>
+    private DateTimeOffset EstimateAcquisitionTime(string name, LockHolder holder, DateTimeOffset now)
+    {
+        var earliest = _previousPollStartedAt - MaxMessageDelay;
+        if (_lastEndTimesByName.TryFind(name, out var endedAt) && endedAt > earliest)
+            earliest = endedAt.Value;
+
+        var since = holder.Since ?? now;
+        return since > earliest ? since : earliest;
+    }
+
+    private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires, DateTimeOffset acquiredAt)
     {
         var lease = new KnownLease(id, acquisition) { ExpiresAt = expires };
         var previousLeases = acquisition.IsExclusive ? leases.GetByName(acquisition.Name) : [];
@@ -161,7 +177,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
 
         var reportedEvent = IsHandoff(acquisition) ? acquisition with { Type = LockEventType.HandedOff } : acquisition;
         Track(lease);
-        publish(reportedEvent);
+        publish(reportedEvent with { At = acquiredAt });
     }
 
     /// <summary>Determines whether a previous lease of the lock ended while the caller was waiting.</summary>

@@ -214,6 +214,19 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _measurements.Sum("redislocking.leases.held", SemaphoreTag).ShouldBe(0);
     }
 
+    [Fact]
+    public async Task Lease_that_a_poll_finds_is_reported_with_its_acquisition_time()
+    {
+        _time.Advance(TimeSpan.FromSeconds(5));
+        var acquiredAt = _time.GetUtcNow();
+        await AcquireAsync(Locks.Mutex("a"));
+        _time.Advance(TimeSpan.FromSeconds(20));
+
+        await PollAsync();
+
+        _service.Services.GetRequiredService<EventHistory>().GetEvents("a").ShouldHaveSingleItem().At.ShouldBe(acquiredAt, TimeSpan.FromSeconds(1));
+    }
+
     private async Task<IDetachedLease> AcquireAsync(IDistributedLock target) => Locks.Attach((await target.TryAcquireDetachedAsync(TimeSpan.Zero))!);
 
     private async Task<IDetachedLease> AcquireAndReportAsync()
