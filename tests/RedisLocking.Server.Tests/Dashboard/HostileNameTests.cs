@@ -56,7 +56,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
             for (var left = DisplayNames.Count; left > 0; left--)
             {
                 await page.Locks.GetByRole(AriaRole.Link).First.ClickAsync();
-                await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
+                await Expect(page.State).ToHaveTextAsync("Held; no waiters in other processes.");
                 DisplayNames.Values.ShouldContain(await page.Heading.TextContentAsync());
                 await page.ForceRelease.ClickAsync();
                 await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).ClickAsync();

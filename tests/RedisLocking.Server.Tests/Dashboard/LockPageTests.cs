@@ -21,7 +21,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Heading).ToHaveTextAsync(Name);
             await Expect(page.Page).ToHaveTitleAsync("order:42 · RedisLocking");
             await Expect(page.Holders).ToContainTextAsync("the second");
-            await Expect(page.State).ToHaveTextAsync("Held; no waiters.");
+            await Expect(page.State).ToHaveTextAsync("Held; no waiters in other processes.");
             await Expect(page.Events).ToHaveTextAsync(["acquired", "released", "acquired"]);
             await page.WaitUntilLiveAsync();
 
@@ -143,7 +143,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
         await using var unlabeledReader = await service.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero);
         await browser.VisitAsync(service, async page =>
         {
-            await Expect(page.State).ToHaveTextAsync("Held by 2; no waiters.");
+            await Expect(page.State).ToHaveTextAsync("Held by 2; no waiters in other processes.");
             await Expect(page.Holders.Locator("tbody tr")).ToHaveCountAsync(2);
             await Expect(page.Holders).ToContainTextAsync($"{Environment.MachineName} · process {Environment.ProcessId}");
             await Expect(page.Holders).ToContainTextAsync("no label");

@@ -66,7 +66,7 @@ async function look(name, signal) {
 }
 
 function describe({ holderCount, waiters, permits }) {
-  const waiting = waiters === 0 ? "no waiters" : many(waiters, "waiter");
+  const waiting = waiters === 0 ? "no waiters in other processes" : many(waiters, "waiter");
   if (holderCount === 0) return waiters === 0 ? "Not held; no waiters." : `Free: a waiter is about to acquire it; ${waiting}.`;
   if (permits !== null) return `${number(holderCount)} of ${many(permits, "permit")} held; ${waiting}.`;
   return holderCount === 1 ? `Held; ${waiting}.` : `Held by ${number(holderCount)}; ${waiting}.`;

@@ -21,7 +21,7 @@ export function waitersTable() {
     table.element.hidden = queue.length === 0;
     const unlisted = waiters - queue.length;
     const more = unlisted > 0 ? `${many(unlisted, "more waiter")} not listed. ` : "";
-    say(note, waiters === 0 ? "None." : more + countingNote);
+    say(note, waiters === 0 ? "None in other processes." : more + countingNote);
   }
 
   table.element.hidden = true;
