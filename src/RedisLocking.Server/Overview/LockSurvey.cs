@@ -29,6 +29,9 @@ internal sealed class LockSurvey : IDisposable
     private readonly SharedOperation _waiterPoll;
     private bool _hasTooManyLocks;
 
+    // Completes when a poll has read a page that isn't its last.
+    private TaskCompletionSource _nextPartialPage = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public LockSurvey(
         ILockAdministration administration, LockIndex index, LockEvents events, WaitingRequests requests, TimeProvider time, ILogger<LockSurvey> logger)
     {
@@ -47,29 +50,39 @@ internal sealed class LockSurvey : IDisposable
     public Task PollAsync() => _fullPoll.EnsureFreshAsync();
 
     /// <summary>
-    /// Refreshes the index. This method waits for a recent poll of the locks that have waiters, because they're fast to read. The poll of all locks is
-    /// rate-limited to reduce the load on the store, and this method waits at most <see cref="MaxPollWait"/> for it.
+    /// Refreshes the index with a poll of the locks that have waiters and a less frequent poll of all locks. Both scan every key in the store, so a poll
+    /// that takes longer than <see cref="MaxPollWait"/> continues in the background.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         _index.MarkInUse();
         var poll = _fullPoll.EnsureFreshAsync(isUrgent: _index.ReadAt is null);
-        await _waiterPoll.EnsureFreshAsync().WaitAsync(cancellationToken);
-        try
-        {
-            await poll.WaitAsync(MaxPollWait, _time, cancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            // There are many locks. The poll continues in the background.
-        }
+        var waiterPoll = _waiterPoll.EnsureFreshAsync();
+        await WaitBrieflyAsync(waiterPoll, cancellationToken);
+
+        // A poll is also slow during an outage. Continue only if it completes or reads another page, so that old data isn't reported as current.
+        var progress = await Task.WhenAny(waiterPoll, Volatile.Read(ref _nextPartialPage).Task).WaitAsync(cancellationToken);
+        await progress;
+        await WaitBrieflyAsync(poll, cancellationToken);
     }
 
     public void Dispose()
     {
         _disposed.Cancel();
         _disposed.Dispose();
+    }
+
+    private async Task WaitBrieflyAsync(Task poll, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await poll.WaitAsync(MaxPollWait, _time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            // The poll continues in the background.
+        }
     }
 
     private async Task ReadAllAsync()
@@ -86,6 +99,10 @@ internal sealed class LockSurvey : IDisposable
             if (count <= MaxLocksForEvents)
             {
                 firstLocks.Add(info);
+
+                // Until the first poll completes, clients see the locks that it has found so far.
+                if (_index is { IsInUse: true, ReadAt: null })
+                    _index.Update(info);
                 continue;
             }
 
@@ -131,6 +148,8 @@ internal sealed class LockSurvey : IDisposable
             foreach (var info in page.Locks)
                 yield return _requests.IncludeLocalWaiters(info);
             cursor = page.Next;
+            if (cursor is not null)
+                Interlocked.Exchange(ref _nextPartialPage, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         }
         while (cursor is not null);
     }
