@@ -51,8 +51,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         {
             Rules = new FlowRules(options.Deadlocks, logger, orderMonitor),
         };
-        Administration = new InMemoryAdministration(_table);
         _jobs = new InMemoryJobRecords(_table, _table.Time);
+        Administration = new InMemoryAdministration(_table, _jobs);
         Answers = new InMemoryResponseStore(timeProvider ?? TimeProvider.System);
     }
 

@@ -178,8 +178,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         {
             CreateElectionFactory = session => CreateElectionFactory(session, new SessionElectionKind(session, electionStore, _services)),
         };
-        Administration = new RedisLockAdministration(runner, [mutexStore, _permitStore], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
+        Administration = new RedisLockAdministration(runner, [mutexStore, _permitStore], _host.Background, _jobs, options.OperationDeadline);
         Answers = new RedisResponseStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
 

@@ -1,8 +1,10 @@
+using RedisLocking.Jobs;
+
 namespace RedisLocking;
 
 /// <summary>
-/// Provides methods that administration pages and tools use to inspect and force-release locks. This service is registered separately from
-/// <see cref="ILockProvider"/>, so code that only acquires locks doesn't get these capabilities.
+/// Provides methods that administration pages and tools use to inspect and force-release locks, and to list and retry jobs. This service is
+/// registered separately from <see cref="ILockProvider"/>, so code that only acquires locks doesn't get these capabilities.
 /// </summary>
 /// <remarks>
 /// Administration isn't supported if the locks are stored on a quorum of independent Redis servers. In that case, resolving this service throws
@@ -127,4 +129,32 @@ public interface ILockAdministration
     /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
     ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not support force-releasing a lock from a specific lease.");
+
+    /// <summary>Lists one page of the jobs that have a record. Paging works as in <see cref="ListAsync"/>, so a job can appear twice.</summary>
+    /// <param name="prefix">The prefix of the job names to list. No character has a special meaning.</param>
+    /// <param name="cursor">The <see cref="JobPage.Next"/> value of the previous page, or null to get the first page.</param>
+    /// <param name="size">The requested page size, from 1 to <see cref="MaxPageSize"/>. A page can contain fewer or slightly more jobs.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <exception cref="ArgumentException"><paramref name="cursor"/> or <paramref name="size"/> is invalid.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
+    /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
+    ValueTask<JobPage> ListJobsAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support listing jobs.");
+
+    /// <summary>
+    /// Allows the next attempt for an incomplete occurrence, even if it exceeds <see cref="JobOptions.MaxAttempts"/>. An instance that hosts the cron job
+    /// starts the attempt within about a minute. Any other scheduler must call <see cref="IDistributedJob.RunOnceAsync"/> for the occurrence again.
+    /// Versions up to 0.7.0 ignore the request.
+    /// </summary>
+    /// <param name="name">The name of the job.</param>
+    /// <param name="occurrence">The occurrence, from <see cref="JobStatus.LastStarted"/>.</param>
+    /// <param name="attempts">The attempts so far, from <see cref="JobStatus.Attempts"/>. All calls with the same arguments allow the same attempt.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait for the store.</param>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// <paramref name="occurrence"/> has a fraction of a second or is before 1970, or <paramref name="attempts"/> is negative.
+    /// </exception>
+    /// <exception cref="LockUnavailableException">The store did not respond. It's safe to retry the call.</exception>
+    /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
+    ValueTask<JobRetryOutcome> RetryJobAsync(LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support retrying jobs.");
 }

@@ -1,10 +1,10 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>Represents one attempt to run an occurrence of a job.</summary>
-/// <param name="Occurrence">The time at which the work was due.</param>
+/// <param name="Occurrence">The time at which the work was due. For a cron job, it's in UTC, regardless of the schedule's time zone.</param>
 /// <param name="Attempt">
 /// The attempt number, starting at 1. A run that its caller canceled isn't counted, so part of the work might already be done even on the
-/// first attempt.
+/// first attempt. If an operator retries the occurrence, the number can exceed <see cref="JobOptions.MaxAttempts"/>.
 /// </param>
 /// <param name="Lease">The lease of the job's mutex. The job releases it.</param>
 public sealed record JobRun(DateTimeOffset Occurrence, int Attempt, ILockLease Lease)

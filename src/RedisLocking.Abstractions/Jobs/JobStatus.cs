@@ -22,4 +22,10 @@ public sealed record JobStatus(DateTimeOffset Now, DateTimeOffset? LastStarted, 
 
     /// <summary>Gets the time after which the occurrences of <see cref="Scheduler"/> are due.</summary>
     public DateTimeOffset? ScheduledSince { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether <see cref="ILockAdministration.RetryJobAsync"/> has allowed an attempt for <see cref="LastStarted"/> that
+    /// hasn't started yet.
+    /// </summary>
+    public bool IsRetryRequested { get; init; }
 }

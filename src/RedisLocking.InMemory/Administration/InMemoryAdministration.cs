@@ -1,12 +1,14 @@
 using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Deadlocks;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Jobs;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Administration;
 
 /// <summary>Implements <see cref="ILockAdministration"/> for a <see cref="LockTable"/>.</summary>
-internal sealed class InMemoryAdministration(LockTable table) : ILockAdministration
+internal sealed class InMemoryAdministration(LockTable table, InMemoryJobRecords jobs) : ILockAdministration
 {
     public ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
@@ -23,9 +25,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
 
     public ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(prefix);
-        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, ILockAdministration.MaxPageSize);
+        ValidateListing(prefix, size);
         var after = PageCursor.Decode(cursor);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
@@ -47,6 +47,34 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         return ForceReleaseCoreAsync(name, leaseId, cancellationToken);
     }
 
+    public ValueTask<JobPage> ListJobsAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
+    {
+        ValidateListing(prefix, size);
+        var after = PageCursor.Decode(cursor);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<JobPage>(cancellationToken);
+
+        var (names, next) = SelectPage(jobs.GetNames(), prefix, after, size);
+        var holders = table.GetSnapshots(names).ToDictionary(snapshot => snapshot.Name, snapshot => GetHolders(snapshot).FirstOrDefault());
+        var found = names.Select(name => jobs.GetInfo(name) with { Holder = holders.GetValueOrDefault(name) });
+        return new ValueTask<JobPage>(new JobPage(JobStates.OrderFailedFirst(found), next));
+    }
+
+    public ValueTask<JobRetryOutcome> RetryJobAsync(LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken = default)
+    {
+        JobRetries.ThrowIfInvalid(name, occurrence, attempts);
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<JobRetryOutcome>(cancellationToken)
+            : new ValueTask<JobRetryOutcome>(jobs.Retry(name, occurrence, attempts));
+    }
+
+    private static void ValidateListing(string prefix, int size)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, ILockAdministration.MaxPageSize);
+    }
+
     private ValueTask<ForcedRelease?> ForceReleaseCoreAsync(LockName name, string? leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -59,10 +87,16 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         return new ValueTask<ForcedRelease?>(new ForcedRelease(name, GetHolders(released.Snapshot), released.Token));
     }
 
-    // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's internal lock.
     private LockPage List(string prefix, string? after, int size)
     {
-        var names = table.GetNames()
+        var (names, next) = SelectPage(table.GetNames(), prefix, after, size);
+        return new LockPage([.. table.GetSnapshots(names).Select(ToLockInfo)], next);
+    }
+
+    // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's internal lock.
+    private static (List<LockName> Names, string? Next) SelectPage(IEnumerable<LockName> allNames, string prefix, string? after, int size)
+    {
+        var names = allNames
             .Where(name => name.Value.StartsWith(prefix, StringComparison.Ordinal))
             .Where(name => after is null || string.CompareOrdinal(name.Value, after) > 0)
             .OrderBy(name => name.Value, StringComparer.Ordinal)
@@ -70,7 +104,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
             .ToList();
         var page = names.Take(size).ToList();
         var next = names.Count > size ? PageCursor.Encode(page[^1]) : null;
-        return new LockPage([.. table.GetSnapshots(page).Select(ToLockInfo)], next);
+        return (page, next);
     }
 
     private static LockInfo ToLockInfo(LockSnapshot snapshot) => new(

@@ -21,4 +21,14 @@ internal sealed partial class LockTable
             return action(isLive && isStillHolder);
         }
     }
+
+    /// <summary>Calls <paramref name="action"/> with the lease ID of the lock's first holder, or null. The holder can't change during the call.</summary>
+    public T RunWithHolder<T>(LockName name, Func<string?, T> action)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
+            return action(_held.GetValueOrDefault(name)?.Holders.First?.Value.LeaseId);
+        }
+    }
 }

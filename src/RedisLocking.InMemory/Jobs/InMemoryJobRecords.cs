@@ -17,10 +17,7 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
     {
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
-        var status = GetRecordOrEmpty(name, time.GetUtcNow()).Status;
-        if (_schedulers.TryGetValue(name, out var lastScheduler))
-            status = status with { Scheduler = lastScheduler.Scheduler, ScheduledSince = lastScheduler.Since };
-        return new(status);
+        return new(GetStatus(name, GetRecordOrEmpty(name, time.GetUtcNow())));
     }
 
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
@@ -58,8 +55,13 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
                 return JobStart.Started(status.Attempts);
 
             var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
-            if (attempt > maxAttempts)
+            record = record with { MaxAttempts = maxAttempts };
+            if (attempt > maxAttempts && !record.IsRetryRequested)
+            {
+                _records[lease.Name] = record;
                 return JobStart.Rejected(JobOutcome.GivenUp);
+            }
+
             _records[lease.Name] = StartAttempt(record, lease, occurrence, attempt, scheduler);
             return JobStart.Started(attempt);
         });
@@ -101,6 +103,52 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         }).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the names of all jobs, in no particular order.</summary>
+    public IEnumerable<LockName> GetNames() => _records.Keys.Union(_schedulers.Keys);
+
+    /// <summary>Returns a job without its holder.</summary>
+    public JobInfo GetInfo(LockName name)
+    {
+        var now = time.GetUtcNow();
+        return table.RunWithHolder(name, holderId =>
+        {
+            var record = GetRecordOrEmpty(name, now);
+            var status = GetStatus(name, record);
+            return new JobInfo(name, JobStates.GetState(status, record.MaxAttempts, record.WasStartedBy(holderId)), status, Holder: null);
+        });
+    }
+
+    /// <summary>Allows the next attempt for an incomplete occurrence, regardless of the limit.</summary>
+    public JobRetryOutcome Retry(LockName name, DateTimeOffset occurrence, int attempts)
+    {
+        var now = time.GetUtcNow();
+        return table.RunWithHolder(name, holderId =>
+        {
+            var record = GetRecordOrEmpty(name, now);
+            if (occurrence == record.Status.LastCompleted)
+                return JobRetryOutcome.AlreadyCompleted;
+            if (occurrence < record.Status.LastStarted)
+                return JobRetryOutcome.Superseded;
+            if (occurrence != record.Status.LastStarted)
+                return JobRetryOutcome.NotStarted;
+            if (record.WasStartedBy(holderId))
+                return JobRetryOutcome.Running;
+            if (attempts != record.Status.Attempts)
+                return JobRetryOutcome.AttemptsChanged;
+
+            _records[name] = record with { AllowedAttempt = attempts + 1 };
+            return JobRetryOutcome.Accepted;
+        });
+    }
+
+    private JobStatus GetStatus(LockName name, Record record)
+    {
+        var status = record.Status with { IsRetryRequested = record.IsRetryRequested };
+        if (_schedulers.TryGetValue(name, out var lastScheduler))
+            status = status with { Scheduler = lastScheduler.Scheduler, ScheduledSince = lastScheduler.Since };
+        return status;
+    }
+
     private static Record StartAttempt(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler)
     {
         if (occurrence - record.Status.Now > Occurrences.MaxAhead)
@@ -110,6 +158,8 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         {
             Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
             StartedToken = lease.FencingToken,
+            StartedLeaseId = lease.LeaseId,
+            AllowedAttempt = occurrence == record.Status.LastStarted ? record.AllowedAttempt : null,
         };
     }
 
@@ -128,5 +178,19 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
     /// <param name="Status">The progress.</param>
     /// <param name="StartedToken">The fencing token of the last attempt.</param>
     /// <param name="CompletedToken">The fencing token of the last attempt that was completed.</param>
-    private sealed record Record(JobStatus Status, FencingToken? StartedToken, FencingToken? CompletedToken);
+    private sealed record Record(JobStatus Status, FencingToken? StartedToken, FencingToken? CompletedToken)
+    {
+        /// <summary>Gets the lease ID of the last attempt, if the occurrence is incomplete.</summary>
+        public string? StartedLeaseId { get; init; }
+
+        /// <summary>Gets the limit of the last caller that started an attempt or had none left.</summary>
+        public int? MaxAttempts { get; init; }
+
+        /// <summary>Gets the attempt number that an operator has allowed for the incomplete occurrence.</summary>
+        public int? AllowedAttempt { get; init; }
+
+        public bool IsRetryRequested => Status.Attempts < AllowedAttempt;
+
+        public bool WasStartedBy(string? leaseId) => leaseId is not null && leaseId == StartedLeaseId;
+    }
 }

@@ -1,3 +1,4 @@
+using RedisLocking.Jobs;
 using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Administration;
@@ -34,6 +35,21 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
         ForceAsync(name, () => Inner.ForceReleaseFromAsync(name, leaseId, cancellationToken), cancellationToken);
+
+    public async ValueTask<JobPage> ListJobsAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        await SimulateCallAsync(prefix.Length == 0 ? AllLocks : prefix, cancellationToken).ConfigureAwait(false);
+        return await Inner.ListJobsAsync(prefix, cursor, size, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<JobRetryOutcome> RetryJobAsync(
+        LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        await SimulateCallAsync(name, cancellationToken).ConfigureAwait(false);
+        return await Inner.RetryJobAsync(name, occurrence, attempts, cancellationToken).ConfigureAwait(false);
+    }
 
     private async ValueTask<ForcedRelease?> ForceAsync(LockName name, Func<ValueTask<ForcedRelease?>> force, CancellationToken cancellationToken)
     {

@@ -2,6 +2,7 @@ using RedisLocking.Contention;
 using RedisLocking.Core.Locks.Deadlocks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Deadlocks;
+using RedisLocking.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -12,8 +13,10 @@ namespace RedisLocking.Administration;
 /// <param name="runner">Sends the scripts.</param>
 /// <param name="stores">The two stores that can force-release a lock: one for mutexes, and one for locks that have permits, such as semaphores.</param>
 /// <param name="background">Tracks the releases that are still in flight. A lock is read only after its pending release has completed.</param>
+/// <param name="jobs">The job records.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
-internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline)
+internal sealed partial class RedisLockAdministration(
+    ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, RedisJobRecords jobs, TimeSpan operationDeadline)
     : ILockAdministration
 {
     private const int MaxLocksPerCall = 64;
@@ -171,17 +174,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     {
         try
         {
-            var page = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
-
-            // Filter by prefix again, because Garnet matches patterns case-insensitively.
-            var keys = page.Keys
-                .Select(parseKey)
-                .OfType<LockKeys>()
-                .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
-                .ToArray();
-            var isCluster = runner.Connection.Cluster.IsKnownToBeCluster;
-            var locks = await ReadLocksAsync(keys, filter, isCluster).ConfigureAwait(false);
-            var nextCursor = isCluster ? page.Next?.ToString() : page.Next?.ToLegacyString();
+            var (keys, nextCursor) = await ScanAsync(prefix, pattern, parseKey, from, size).ConfigureAwait(false);
+            var locks = await ReadLocksAsync(keys, filter).ConfigureAwait(false);
             return new LockPage(locks, nextCursor);
         }
         catch (StoreFailure failure)
@@ -190,15 +184,31 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
+    private async Task<(LockKeys[] Keys, string? NextCursor)> ScanAsync(
+        string prefix, string pattern, Func<string, LockKeys?> parseKey, ScanCursor from, int size)
+    {
+        var page = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
+
+        // Filter by prefix again, because Garnet matches patterns case-insensitively.
+        var keys = page.Keys
+            .Select(parseKey)
+            .OfType<LockKeys>()
+            .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
+            .ToArray();
+        var isCluster = runner.Connection.Cluster.IsKnownToBeCluster;
+        var nextCursor = isCluster ? page.Next?.ToString() : page.Next?.ToLegacyString();
+        return (keys, nextCursor);
+    }
+
     /// <summary>
     /// Reads the locks that match the filter. A key with data that this version didn't write is skipped, so that it doesn't fail the entire listing.
     /// </summary>
-    private async Task<List<LockInfo>> ReadLocksAsync(LockKeys[] keys, Func<LockInfo, bool> filter, bool isCluster)
+    private async Task<List<LockInfo>> ReadLocksAsync(LockKeys[] keys, Func<LockInfo, bool> filter)
     {
         var locks = new List<LockInfo>(keys.Length);
 
         // In a Cluster, each lock is read separately, because a script can access only one hash slot.
-        var locksPerCall = isCluster ? 1 : MaxLocksPerCall;
+        var locksPerCall = runner.Connection.Cluster.IsKnownToBeCluster ? 1 : MaxLocksPerCall;
         foreach (var chunk in keys.Chunk(locksPerCall))
         {
             var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);

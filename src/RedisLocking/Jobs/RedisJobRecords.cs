@@ -12,11 +12,16 @@ namespace RedisLocking.Jobs;
 /// </remarks>
 internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
+    /// <summary>The suffix that turns the key of a job's mutex into the key of its record.</summary>
+    public const string KeySuffix = ":job";
+
     private static readonly RedisScript ReadScript = RedisScript.Load("Jobs/read.lua");
     private static readonly RedisScript ScheduleScript = RedisScript.Load("Jobs/schedule.lua");
     private static readonly RedisScript BeginScript = RedisScript.Load("Jobs/begin.lua");
     private static readonly RedisScript CompleteScript = RedisScript.Load("Jobs/complete.lua");
     private static readonly RedisScript CancelScript = RedisScript.Load("Jobs/cancel.lua");
+    private static readonly RedisScript InspectScript = RedisScript.Load("Jobs/inspect.lua");
+    private static readonly RedisScript RetryScript = RedisScript.Load("Jobs/retry.lua");
     private static readonly RedisValue MaxAheadMilliseconds = LeaseClock.ToMilliseconds(Occurrences.MaxAhead);
     private static readonly RedisValue LifetimeMilliseconds = LeaseClock.ToMilliseconds(JobRecords.Lifetime);
 
@@ -76,6 +81,37 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
         await RunAsync(CancelScript, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
+    /// <summary>Returns a job without its holder, or null if it has no record.</summary>
+    public async Task<JobInfo?> FindAsync(LockName name, CancellationToken cancellationToken)
+    {
+        var result = await RunAsync(InspectScript, name, [], cancellationToken).ConfigureAwait(false);
+        var fields = (RedisValue[])result!;
+        if (fields.Length == 0)
+            return null;
+
+        var status = ParseStatus(fields);
+        var isLimitCurrent = fields[StatusField.Token] == fields[StatusField.LimitToken];
+        var maxAttempts = isLimitCurrent ? (int?)fields[StatusField.Limit] : null;
+        var state = JobStates.GetState(status, maxAttempts, (bool)fields[StatusField.IsAttemptHoldingMutex]);
+        return new JobInfo(name, state, status, Holder: null);
+    }
+
+    /// <inheritdoc cref="ILockAdministration.RetryJobAsync"/>
+    public async Task<JobRetryOutcome> RetryAsync(LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken)
+    {
+        RedisValue[] arguments = [occurrence.ToUnixTimeSeconds(), attempts, LifetimeMilliseconds];
+        var reply = await RunAsync(RetryScript, name, arguments, cancellationToken).ConfigureAwait(false);
+        return (string?)reply switch
+        {
+            "accepted" => JobRetryOutcome.Accepted,
+            "completed" => JobRetryOutcome.AlreadyCompleted,
+            "superseded" => JobRetryOutcome.Superseded,
+            "not-started" => JobRetryOutcome.NotStarted,
+            "running" => JobRetryOutcome.Running,
+            _ => JobRetryOutcome.AttemptsChanged,
+        };
+    }
+
     // Returns the lease ID as Redis stores it. If the lock was passed from one caller to another within this process, the lease ID has the form
     // "<entry ID>.<pass number>", and Redis has only the entry ID. A dot before the last slash belongs to the entry ID.
     private static string GetEntryId(JobLease lease)
@@ -92,14 +128,21 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         var result = await RunAsync(ReadScript, name, arguments, cancellationToken).ConfigureAwait(false);
-        var fields = (RedisValue[])result!;
+        return ParseStatus((RedisValue[])result!);
+    }
+
+    private static JobStatus ParseStatus(RedisValue[] fields)
+    {
+        var started = fields[StatusField.Started];
+        var attempts = (int?)fields[StatusField.Attempts] ?? 0;
+        var isRetryCurrent = started == fields[StatusField.RetriedOccurrence] && started != fields[StatusField.Completed];
 
         // The Starter field identifies the scheduler that started an attempt. It refers to the latest attempt only if their fencing tokens match.
         var hasStarter = fields[StatusField.Token] == fields[StatusField.StarterToken];
         return new JobStatus(
             FromMilliseconds(fields[StatusField.Now])!.Value,
-            FromSeconds(fields[StatusField.Started]),
-            (int?)fields[StatusField.Attempts] ?? 0,
+            FromSeconds(started),
+            attempts,
             FromSeconds(fields[StatusField.Completed]),
             FromMilliseconds(fields[StatusField.Success]))
         {
@@ -107,6 +150,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
             StartedBy = hasStarter ? JobSchedulers.Parse(fields[StatusField.Starter]) : null,
             Scheduler = JobSchedulers.Parse(fields[StatusField.Scheduler]),
             ScheduledSince = FromMilliseconds(fields[StatusField.ScheduledSince]),
+            IsRetryRequested = isRetryCurrent && attempts < (int?)fields[StatusField.AllowedAttempt],
         };
     }
 
@@ -128,7 +172,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         var key = runner.Keys.ForLock(name).Lock;
         try
         {
-            return await _resender.CreateCall(script, key + ":job", key).RunAsync(arguments, cancellationToken).ConfigureAwait(false);
+            return await _resender.CreateCall(script, key + KeySuffix, key).RunAsync(arguments, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
@@ -136,7 +180,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         }
     }
 
-    /// <summary>Defines the indexes of the fields in the reply of <c>Jobs/read.lua</c>.</summary>
+    /// <summary>Defines the indexes of the fields in the replies of <c>Jobs/read.lua</c> and <c>Jobs/inspect.lua</c>.</summary>
     private static class StatusField
     {
         public const int Started = 0;
@@ -149,6 +193,11 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         public const int Starter = 7;
         public const int Scheduler = 8;
         public const int ScheduledSince = 9;
-        public const int Now = 10;
+        public const int Limit = 10;
+        public const int LimitToken = 11;
+        public const int RetriedOccurrence = 12;
+        public const int AllowedAttempt = 13;
+        public const int Now = 14;
+        public const int IsAttemptHoldingMutex = 15;
     }
 }

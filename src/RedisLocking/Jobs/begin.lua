@@ -26,12 +26,17 @@ elseif occurrence == job.started and is_last(job) then
 end
 
 local attempt = occurrence == job.started and job.attempts + 1 or 1
-if attempt > tonumber(ARGV[6]) then
+local is_retry = occurrence == job.retry and attempt == job.allowed
+if attempt > tonumber(ARGV[6]) and not is_retry then
+  -- The last attempt might have recorded a higher limit or none, so the job wouldn't be listed as abandoned.
+  allow_writes()
+  redis.call('HMSET', KEYS[1], 'version', job.version, 'limit', ARGV[6], 'limits', string.format('%.0f', job.token or 0))
   return { 'given-up' }
 end
 local now = clock_ms()
 if occurrence * 1000 > now + ARGV[4] then
   return { 'ahead', now }
 end
-write_job(job, ARGV[5], 'started', ARGV[3], 'attempts', attempt, 'holder', ARGV[1], 'token', ARGV[2], 'starter', ARGV[7], 'starts', ARGV[2])
+write_job(job, ARGV[5], 'started', ARGV[3], 'attempts', attempt, 'holder', ARGV[1], 'token', ARGV[2], 'starter', ARGV[7], 'starts', ARGV[2],
+  'limit', ARGV[6], 'limits', ARGV[2])
 return { 'run', attempt }

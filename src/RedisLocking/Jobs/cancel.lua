@@ -11,11 +11,8 @@
 -- Needs    Jobs/record.lua
 local job = read_job()
 if is_last(job) and job.started ~= job.completed and job.attempts > 0 and job.attempts == tonumber(ARGV[3]) then
-  -- At maxmemory, Redis lets a script add data only after it has written. The canceled attempt would otherwise count as a failure.
-  local ttl = redis.call('PTTL', KEYS[1])
-  if ttl > 0 then
-    redis.call('PEXPIRE', KEYS[1], string.format('%.0f', ttl))
-  end
+  -- On a full Redis, the canceled attempt would otherwise count as a failure.
+  allow_writes()
   redis.call('HMSET', KEYS[1], 'attempts', job.attempts - 1)
 end
 return 0

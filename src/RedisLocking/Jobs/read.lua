@@ -4,13 +4,10 @@
 --
 -- KEYS[1]  the record
 -- ARGV[1]  optional: how long a new record lasts in ms
--- Returns  started, attempts, completed, success, since, token, starts, starter, scheduler and scheduled, each nil if there is none,
---          and the clock in ms
--- Needs    Jobs/record.lua, Scripting/clock.lua
+-- Returns  the fields of Jobs/status.lua, with the clock in ms
+-- Needs    Jobs/record.lua, Jobs/status.lua, Scripting/clock.lua
 local now = clock_ms()
 if ARGV[1] and redis.call('EXISTS', KEYS[1]) == 0 then
   write_job(read_job(), ARGV[1], 'since', string.format('%.0f', now))
 end
-local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'completed', 'success', 'since', 'token', 'starts', 'starter', 'scheduler', 'scheduled')
-fields[11] = now
-return fields
+return read_status(now)

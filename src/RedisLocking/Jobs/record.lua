@@ -1,6 +1,7 @@
 -- The record of a job, a hash. Occurrences are seconds since 1970.
 --
---   version    2. Version 1 has no such field, and none of the last four. Its processes keep fields that they do not know.
+--   version    3. Version 2 lacks the last four fields, and version 1 the last eight and this one. Their processes leave unknown
+--              fields unchanged.
 --   started    the latest occurrence that has begun
 --   attempts   the number of its attempts
 --   holder     the id under which the last attempt held the lock
@@ -13,17 +14,23 @@
 --   starts     the fencing token of that attempt. If it is not 'token', a later attempt has named no scheduler.
 --   scheduler  the scheduler that last recorded itself
 --   scheduled  since when its schedule applies, in ms since 1970
+--   limit      the maximum number of attempts, according to the last caller that started an attempt or had none left
+--   limits     the value of 'token' at that time. If they differ, an older process has made a later attempt, with an unknown limit.
+--   retry      the occurrence that an operator last retried
+--   allowed    the attempt number that this retry allows, regardless of the limit
 --
 -- KEYS     of the calling script: the record, then the lock
 -- ARGV     of the calling script: the id of the hold, then the fencing token of the lease
--- Returns  read_job()      the fields as a table, with numbers as numbers
+-- Returns  read_job()      the fields as a table, with numbers as numbers, and the version to write
 --          write_job(job, lifetime in ms, field, value, ...)  sets fields, and never lowers the version
+--          allow_writes()  lets the script update an existing record even if Redis is full
+--          is_running(job) whether the last attempt still has the lock
 --          is_last(job)    whether the last attempt is that of this lease
 --          is_holder(job)  whether this lease has the lock. Inside a process the lock passes on under one id, so the token must
 --                          also be the newest of that id.
 -- Needs    Scripting/layout.lua
 local function read_job()
-  local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'holder', 'token', 'completed', 'winner', 'version')
+  local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'holder', 'token', 'completed', 'winner', 'version', 'retry', 'allowed')
   return {
     started = tonumber(fields[1]) or -1,
     attempts = tonumber(fields[2]) or 0,
@@ -31,13 +38,27 @@ local function read_job()
     token = tonumber(fields[4]),
     completed = tonumber(fields[5]),
     winner = tonumber(fields[6]),
-    version = tonumber(fields[7]) or 1,
+    version = math.max(tonumber(fields[7]) or 1, 3),
+    retry = tonumber(fields[8]),
+    allowed = tonumber(fields[9]),
   }
 end
 
 local function write_job(job, lifetime, ...)
-  redis.call('HMSET', KEYS[1], 'version', math.max(job.version, 2), ...)
+  redis.call('HMSET', KEYS[1], 'version', job.version, ...)
   redis.call('PEXPIRE', KEYS[1], lifetime)
+end
+
+-- At maxmemory, Redis lets a script add data only after it has written.
+local function allow_writes()
+  local ttl = redis.call('PTTL', KEYS[1])
+  if ttl > 0 then
+    redis.call('PEXPIRE', KEYS[1], string.format('%.0f', ttl))
+  end
+end
+
+local function is_running(job)
+  return job.holder and is_held_by(redis.call('MGET', KEYS[2])[1], job.holder)
 end
 
 local function is_last(job)

@@ -5,7 +5,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Jobs;
 
-/// <summary>Tests job records that are shared between applications, and with version 0.3.0 processes, which write format version 1.</summary>
+/// <summary>
+/// Tests job records that are shared between applications, and with older processes. Version 0.3.0 writes format 1, and 0.4.0 to 0.7.0 write format 2.
+/// </summary>
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
 {
@@ -36,7 +38,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_2()
+    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_3()
     {
         await Server.CliAsync("HMSET", RecordKey, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
@@ -48,7 +50,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         (await Server.CliAsync("HMGET", RecordKey, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
-            ["2", "1704160800", "1", "1704160800", "1704000000123"]);
+            ["3", "1704160800", "1", "1704160800", "1704000000123"]);
     }
 
     [Fact]
@@ -68,12 +70,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
-        await Server.CliAsync("HMSET", RecordKey, "version", "3", "scheduler", "Shop\n\n\nmore");
+        await Server.CliAsync("HMSET", RecordKey, "version", "4", "scheduler", "Shop\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
-        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["3"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["4"]);
     }
 
     [Fact]
@@ -98,6 +100,55 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 
         _log.Count("has started a job of that name").ShouldBe(2);
         _log.Count("Job 'report' of 'Billing' does not run for 2024-01-01 02:00:00Z, because 'Shop' has started").ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Incomplete_record_of_an_older_version_is_listed_as_unknown_and_can_be_retried(int version)
+    {
+        await CompleteAsVersion1Async("1704074400");
+        (await GetListedJobAsync()).State.ShouldBe(JobState.Succeeded);
+        await BeginThirdAttemptAsync(version);
+
+        var listed = await GetListedJobAsync();
+
+        listed.State.ShouldBe(JobState.Unknown);
+        listed.Schedule.ShouldBe(version == 1 ? null : "0 2 * * * (UTC)");
+        listed.Status.LastSuccess.ShouldBe(Monday.AddSeconds(1.5));
+        (await _locks.Administration.RetryJobAsync("report", Tuesday, attempts: 3)).ShouldBe(JobRetryOutcome.Accepted);
+        (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task Attempt_of_an_older_process_has_an_unknown_limit_until_a_newer_process_gives_up()
+    {
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
+        await BeginThirdAttemptAsync(version: 1);
+        (await GetListedJobAsync()).State.ShouldBe(JobState.Unknown);
+
+        (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
+
+        (await GetListedJobAsync()).State.ShouldBe(JobState.Abandoned);
+    }
+
+    [Fact]
+    public async Task Job_list_skips_a_key_of_another_type()
+    {
+        await Server.CliAsync("SET", "locks:{other}:job", "text");
+        await Job.RegisterAsync();
+
+        (await GetListedJobAsync()).State.ShouldBe(JobState.NotStarted);
+    }
+
+    private async Task<JobInfo> GetListedJobAsync() => (await _locks.Administration.ListJobsAsync()).Jobs.ShouldHaveSingleItem();
+
+    // Writes the fields that begin.lua writes in that format version.
+    private async Task BeginThirdAttemptAsync(int version)
+    {
+        await Server.CliAsync("HMSET", RecordKey, "started", "1704160800", "attempts", "3", "holder", "old/2", "token", "1704160800123456");
+        if (version == 2)
+            await Server.CliAsync("HMSET", RecordKey, "version", "2", "starter", "Shop\n\n0 2 * * * (UTC)", "starts", "1704160800123456");
     }
 
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -1,0 +1,52 @@
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Core.Locks.Jobs;
+
+/// <summary>Determines, formats and orders the states of jobs.</summary>
+internal static class JobStates
+{
+    public const string Abandoned = "abandoned";
+    public const string Unknown = "unknown";
+    public const string Retrying = "retrying";
+    public const string Running = "running";
+    public const string Succeeded = "succeeded";
+    public const string NotStarted = "not-started";
+
+    private static readonly string[] FailedFirst = [Abandoned, Unknown, Retrying, Running, Succeeded, NotStarted];
+
+    /// <summary>Returns the state of a job's latest occurrence.</summary>
+    /// <param name="status">The job record.</param>
+    /// <param name="maxAttempts">The limit that applied to the last attempt, or null if it wasn't recorded.</param>
+    /// <param name="isAttemptHoldingMutex">Whether the lease of the last attempt still holds the job's mutex.</param>
+    public static JobState GetState(JobStatus status, int? maxAttempts, bool isAttemptHoldingMutex)
+    {
+        if (status.LastStarted is null)
+            return JobState.NotStarted;
+        if (status.LastStarted == status.LastCompleted)
+            return JobState.Succeeded;
+        if (isAttemptHoldingMutex)
+            return JobState.Running;
+
+        // Even an unknown limit allows one attempt.
+        if (status.IsRetryRequested || status.Attempts < (maxAttempts ?? 1))
+            return JobState.Retrying;
+        return maxAttempts is null ? JobState.Unknown : JobState.Abandoned;
+    }
+
+    /// <summary>Returns the name of a state in the HTTP API and the command-line tool.</summary>
+    public static string Format(JobState state) => state switch
+    {
+        JobState.Abandoned => Abandoned,
+        JobState.Retrying => Retrying,
+        JobState.Running => Running,
+        JobState.Succeeded => Succeeded,
+        JobState.NotStarted => NotStarted,
+        _ => Unknown,
+    };
+
+    /// <summary>Returns a sort key that places failed jobs first.</summary>
+    public static int GetRank(string state) => Array.IndexOf(FailedFirst, state);
+
+    public static IReadOnlyList<JobInfo> OrderFailedFirst(IEnumerable<JobInfo> jobs) =>
+        [.. jobs.OrderBy(job => GetRank(Format(job.State))).ThenBy(job => job.Name.Value, StringComparer.Ordinal)];
+}
