@@ -187,4 +187,7 @@ internal static partial class HostingLog
         "The expression of job '{Job}' appears to be in the AWS format, which ends with the year. Here, the first of six fields is the second, "
         + "so the job runs on a different schedule. Write '{Equivalent}' instead, and write weekdays by name, such as MON")]
     public static partial void JobMayHaveAwsExpression(this ILogger logger, LockName job, string equivalent);
+
+    [LoggerMessage(31, LogLevel.Warning, "A telemetry listener threw an exception during a run of job '{Job}'. The run is not affected")]
+    public static partial void JobTelemetryFailed(this ILogger logger, Exception failure, LockName job);
 }

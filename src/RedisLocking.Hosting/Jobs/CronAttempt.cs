@@ -7,9 +7,10 @@ namespace RedisLocking.Jobs;
 /// <summary>Runs the application's code for a cron job, and logs a warning if it starts late, hangs or ignores its cancellation.</summary>
 /// <param name="job">The job.</param>
 /// <param name="storeNow">The store's time when this object was created.</param>
+/// <param name="metrics">The job metrics.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
-internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProvider time, ILogger logger)
+internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, JobMetrics metrics, TimeProvider time, ILogger logger)
 {
     /// <summary>How long the work can continue after its lease is lost, before the schedule proceeds without it.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
@@ -29,21 +30,36 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
 
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
     {
+        try
+        {
+            await RunWithTelemetryAsync(run, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure == Failure && run.Attempt < job.Options.MaxAttempts)
+        {
+            // Wait while still holding the lease, because the waiting instances would otherwise use up all attempts immediately.
+            await Task.Delay(job.Options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private async Task RunWithTelemetryAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        using var telemetry = new AttemptTelemetry(job.Name, run, metrics, time, logger);
         logger.JobStarting(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
         if (job.Options.MissedRuns == MissedRuns.Skip && Now - run.Occurrence > CronPlanner.MaxLateness)
             logger.JobStartingLate(job.Name, run.Occurrence, TruncateToSeconds(Now - run.Occurrence));
         try
         {
             await RunWorkAsync(run, cancellationToken).ConfigureAwait(false);
+            telemetry.SetSucceeded();
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
             Failure = failure;
-            logger.JobFailed(failure, job.Name, run.Occurrence, run.Attempt, job.Options.MaxAttempts);
+            telemetry.SetFailed(failure);
 
-            // Wait while still holding the lease, because the waiting instances would otherwise use up all attempts immediately.
-            if (run.Attempt < job.Options.MaxAttempts)
-                await Task.Delay(job.Options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // An operator's retry exceeds MaxAttempts, and is the last attempt.
+            logger.JobFailed(failure, job.Name, run.Occurrence, run.Attempt, Math.Max(job.Options.MaxAttempts, run.Attempt));
             throw;
         }
 

@@ -154,10 +154,10 @@ internal sealed class CronJobHost(
 
     private async Task RunOccurrenceAsync(DateTimeOffset occurrence, DateTimeOffset storeNow, CancellationToken stoppingToken)
     {
-        _attempt = new CronAttempt(job, storeNow, Time, logger);
+        _attempt = new CronAttempt(job, storeNow, metrics, Time, logger);
         var outcome = await distributedJob.Value.RunOnceAsync(occurrence, _attempt.RunAsync, stoppingToken).ConfigureAwait(false);
         if (outcome != JobOutcome.Busy)
-            _planner.MarkFinished(occurrence);
+            _planner.MarkFinished(occurrence, isAbandoned: outcome == JobOutcome.GivenUp);
 
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);

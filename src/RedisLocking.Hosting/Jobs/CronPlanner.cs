@@ -17,13 +17,17 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
     // The last occurrence that needs no further attempt.
     private DateTimeOffset? _lastFinished;
 
+    // Whether that occurrence was abandoned. A completed one is never retried, even if the store loses the completion.
+    private bool _wasLastAbandoned;
+
     // The time up to which all occurrences have been started or skipped.
     private DateTimeOffset? _lastHandled;
 
     /// <summary>Records that the occurrence needs no further attempt. This remains in effect even if the store loses the job record.</summary>
-    public void MarkFinished(DateTimeOffset occurrence)
+    public void MarkFinished(DateTimeOffset occurrence, bool isAbandoned = false)
     {
         _lastFinished = occurrence;
+        _wasLastAbandoned = isAbandoned;
         _lastHandled = Max(_lastHandled, occurrence);
     }
 
@@ -39,6 +43,10 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
             _lastFinished = null;
             _lastHandled = null;
         }
+
+        var isAbandonedRunRetried = status.IsRetryRequested && _wasLastAbandoned && status.LastStarted == _lastFinished;
+        if (isAbandonedRunRetried)
+            _lastFinished = null;
 
         // An incomplete run is resumed before any later occurrence.
         if (status.LastStarted is { } started)

@@ -16,6 +16,8 @@ internal sealed class CronServer : IAsyncDisposable
 
     public RecordedLog Log => (RecordedLog)_host.Services.GetRequiredService<ILoggerFactory>();
 
+    public IMeterFactory Meters => _host.Services.GetRequiredService<IMeterFactory>();
+
     public static async Task<CronServer> StartAsync(
         ILockProvider locks,
         TimeProvider time,
@@ -36,7 +38,7 @@ internal sealed class CronServer : IAsyncDisposable
     /// <summary>Returns the metrics of this host, each formatted as "meter name unit tags value".</summary>
     public IReadOnlyList<string> ReadMetrics()
     {
-        var meters = _host.Services.GetRequiredService<IMeterFactory>();
+        var meters = Meters;
         var values = new List<string>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
