@@ -115,6 +115,7 @@ internal static class LockService
         services.AddSingleton<UnreadInput>();
         services.AddSingleton<NameNotices>();
         services.AddSingleton<LockCursorProtector>();
+        services.AddSingleton<MatcherPolicy, NameHeaderMatcherPolicy>();
         services.AddSingleton<WaitingRequests>();
         services.AddSingleton<Cleanups>();
         services.AddHostedService(provider => provider.GetRequiredService<Cleanups>());

@@ -27,7 +27,7 @@ internal static class OperationDetails
         ["ttl"] = "The time after which the value expires: a number and a unit, such as 30s. If omitted, the value doesn't expire.",
         ["sort"] = "The sort order: most waiters first, by name, by holder, or longest held first. A leading minus sign reverses the order.",
         ["cursor"] = "The `next` value of the previous page. If omitted, the first page is returned.",
-        ["size"] = "The requested number of items. A page can contain fewer, and a page of locks can also contain more.",
+        ["size"] = "The requested number of items. A page can contain fewer, and a page of locks or jobs can also contain more.",
         ["minimum"] = "The first number of the sequence, 0 or more. Default: 1. Send the same range with every request.",
         ["maximum"] = "The last number of the sequence. Default: 2^53 - 1.",
         ["cycle"] = "Whether the sequence restarts after its last number.",

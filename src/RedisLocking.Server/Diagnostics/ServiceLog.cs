@@ -107,4 +107,7 @@ internal static partial class ServiceLog
 
     [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost without being released. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
+
+    [LoggerMessage(31, LogLevel.Warning, "{Client} requested a retry of job '{Name}' for {Occurrence:u}. Attempt: {Attempt}.")]
+    public static partial void JobRetryRequested(this ILogger logger, string client, LockName name, DateTimeOffset occurrence, int attempt);
 }

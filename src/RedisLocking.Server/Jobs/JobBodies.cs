@@ -58,3 +58,12 @@ internal sealed record CancelJobBody
     [Range(1, int.MaxValue)]
     public required int Attempt { get; init; }
 }
+
+/// <summary>The request to retry an occurrence.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record RetryJobBody : OccurrenceBody
+{
+    /// <summary>The number of attempts so far, as listed. It prevents a duplicate request from causing a second run.</summary>
+    [Range(0, int.MaxValue)]
+    public required int Attempts { get; init; }
+}

@@ -26,6 +26,7 @@ internal static class JobEndpoints
     public static void MapJobs(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Jobs");
+        routes.MapJobAdministration();
         routes.MapGet("/jobs/{**name}", GetStatusAsync).WithName("getJob").RequireAuthorization(LockOrReadPolicy)
             .WithSummary("Returns the progress of a job, even if it has never run.").Produces<JobAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
 

@@ -10,4 +10,7 @@ namespace RedisLocking.Server.Jobs;
 [JsonSerializable(typeof(CancelJobBody))]
 [JsonSerializable(typeof(JobAnswer))]
 [JsonSerializable(typeof(JobStartAnswer))]
+[JsonSerializable(typeof(RetryJobBody))]
+[JsonSerializable(typeof(JobPageResponse))]
+[JsonSerializable(typeof(JobRetryResponse))]
 internal sealed partial class JobsJson : JsonSerializerContext;

@@ -66,13 +66,10 @@ internal static class LockEndpoints
         return handler.WithdrawAsync(key, context);
     }
 
-    private static async Task<IResult> ListAsync(
+    private static Task<IResult> ListAsync(
         HttpContext context, ILockAdministration administration, WaitingRequests requests, LockCursorProtector cursors,
-        string? prefix = null, string? cursor = null, int size = 100)
-    {
-        if (size is < 1 or > ILockAdministration.MaxPageSize)
-            throw ProblemException.BadRequest($"size must be from 1 to {ILockAdministration.MaxPageSize}; it is {size}.");
-        try
+        string? prefix = null, string? cursor = null, int size = 100) =>
+        PagedListing.RespondAsync(size, async () =>
         {
             var storeCursor = cursors.Unprotect(cursor, context.User);
             var page = await administration.ListAsync(prefix ?? "", storeCursor, size, context.RequestAborted);
@@ -81,13 +78,8 @@ internal static class LockEndpoints
                 .Select(requests.IncludeLocalWaiters)
                 .Select(LockAnswer.From);
             var nextCursor = cursors.Protect(page.Next, context.User);
-            return TypedResults.Ok(new LockPageAnswer([.. visible], nextCursor));
-        }
-        catch (ArgumentException)
-        {
-            throw ProblemException.BadRequest("cursor must come from a previous page. Restart the listing without a cursor.");
-        }
-    }
+            return new LockPageAnswer([.. visible], nextCursor);
+        });
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockAdministration administration, WaitingRequests requests)
     {

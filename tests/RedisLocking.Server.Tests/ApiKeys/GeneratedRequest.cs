@@ -90,6 +90,7 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
         "AcquireRequest" or "NextBody" => new { },
         "CampaignRequest" or "ProclaimRequest" => new { value = "changed" },
         "BeginJobBody" or "OccurrenceBody" => new { occurrence = Occurrence },
+        "RetryJobBody" => new { occurrence = Occurrence, attempts = 1 },
         "CancelJobBody" => new { attempt = 1 },
         "JsonElement" => "changed",
         "HistoryBody" => new { maxVersions = 1 },

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>Locks, a waiter, a leader, a value with history and a sequence, all outside the prefix of <see cref="PrefixedKeys.Restricted"/>.</summary>
+/// <summary>Locks, a waiter, a leader, a job, a value with history and a sequence, all outside the prefix of <see cref="PrefixedKeys.Restricted"/>.</summary>
 internal sealed class OtherTeamData(ServiceClient client) : IAsyncDisposable
 {
     /// <summary>Occurs in the team's names and values, so a response that contains it discloses data.</summary>
@@ -66,6 +66,7 @@ internal sealed class OtherTeamData(ServiceClient client) : IAsyncDisposable
         LeadershipHandle = leadership["lease"];
 
         await client.PostAsync($"/v1/locks/{BusyLock}", new { ttl = "1h" });
+        await locks.Job(Name).RegisterAsync();
         _waiter = new WaitingCaller(locks, $"{Marker}:held", BusyLock, Marker);
         foreach (var path in new[] { "/v1/waits", "/v1/overview", "/v1/contention" })
             await Eventually.BecomesTrueAsync(async () => (await client.GetAsync(path)).Text.Contains(Marker, StringComparison.Ordinal), $"{path} has data");

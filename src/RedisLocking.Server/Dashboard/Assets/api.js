@@ -18,11 +18,12 @@ export class Problem extends Error {
 }
 
 /** Returns the JSON of the answer. Throws a Problem, or an AbortError if the signal was aborted. */
-export async function ask(path, { method = "GET", signal = null, key = session.key } = {}) {
+export async function ask(path, { method = "GET", signal = null, key = session.key, body = null } = {}) {
   const timeout = AbortSignal.timeout(patience);
+  const content = body === null ? {} : { "Content-Type": "application/json" };
   try {
     const response = await fetch(path, {
-      method, headers: authorization(key), cache: "no-store", credentials: "omit",
+      method, headers: { ...authorization(key), ...content }, body, cache: "no-store", credentials: "omit",
       signal: signal === null ? timeout : AbortSignal.any([signal, timeout]),
     });
     heardServerTime(response.headers.get("Date"));
@@ -43,6 +44,14 @@ export const forceRelease = async (name, leaseId) => ask(`${pathOf("locks", name
 
 export function readOverview({ search, prefix, sort }, size, signal) {
   return ask(`v1/overview?${new URLSearchParams({ search, prefix, sort, size })}`, { signal });
+}
+
+export function readJobs(cursor, size, signal) {
+  return ask(`v1/jobs?${new URLSearchParams(cursor === null ? { size } : { size, cursor })}`, { signal });
+}
+
+export async function retryJob({ name, lastStarted, attempts }) {
+  return ask(pathOf("job-retries", name), { method: "POST", body: JSON.stringify({ occurrence: lastStarted, attempts }) });
 }
 
 export const eventsPath = prefix => `v1/events?${new URLSearchParams({ prefix })}`;

@@ -4,6 +4,7 @@ import { startClock } from "./clock.js";
 import { openContention } from "./contention.js";
 import { follow } from "./events.js";
 import { markPage, showLive } from "./header.js";
+import { openJobs } from "./jobs.js";
 import { openLock } from "./lock.js";
 import { openLocks } from "./locks.js";
 import { keepFresh } from "./refresh.js";
@@ -12,7 +13,7 @@ import { trouble } from "./trouble.js";
 import { openWaits } from "./waits.js";
 
 const main = document.getElementById("main");
-const openers = { locks: openLocks, lock: openLock, contention: openContention, waits: openWaits };
+const openers = { locks: openLocks, lock: openLock, contention: openContention, waits: openWaits, jobs: openJobs };
 
 /** Shows the page that the address names, until it is closed. Calls refused(problem) if the service no longer accepts the key. */
 export function openFrame(service, refused) {

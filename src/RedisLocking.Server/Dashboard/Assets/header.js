@@ -36,10 +36,11 @@ export function showLive(isLive) {
 }
 
 export function markPage(page) {
-  const [locks, contention, waits] = pages.children;
+  const [locks, contention, waits, jobs] = pages.children;
   mark(locks, page === "locks");
   mark(contention, page === "contention");
   mark(waits, page === "waits");
+  mark(jobs, page === "jobs");
 }
 
 function mark(link, isCurrent) {

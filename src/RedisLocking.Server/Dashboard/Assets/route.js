@@ -3,13 +3,14 @@
 const defaultSort = "waiters";
 
 /**
- * { page: "locks", search, prefix, sort, isGrouped } | { page: "lock", name } | { page: "contention" } | { page: "waits" }.
+ * { page: "locks", search, prefix, sort, isGrouped } | { page: "lock", name } | { page: "contention" } | { page: "waits" } | { page: "jobs" }.
  * An invalid address shows the list.
  */
 export function currentRoute() {
   const [path, query = ""] = split(location.hash.slice(1));
   if (path === "/contention") return { page: "contention" };
   if (path === "/waits") return { page: "waits" };
+  if (path === "/jobs") return { page: "jobs" };
   if (path.startsWith("/lock/") && path.length > 6) {
     try {
       return { page: "lock", name: decodeURIComponent(path.slice(6)) };

@@ -1,0 +1,106 @@
+// The page that lists the jobs, and lets an administrator retry an abandoned occurrence.
+import { retryJob } from "./api.js";
+import { make, say } from "./dom.js";
+import { many, none, number, time } from "./format.js";
+import { ownerNodes, placeNodes } from "./holder.js";
+import { JobScan } from "./job-scan.js";
+import { nameNodes, plainName } from "./names.js";
+import { lockAddress } from "./route.js";
+import { arrange, makeRow, makeTable } from "./table.js";
+
+const title = "Jobs";
+const columns = [
+  ["Job", "name"], ["State", "job-state"], ["Schedule", "who-cell"], ["Last occurrence", ""], ["Attempts", "number"], ["Last success", ""],
+  ["Held by", "who-cell"],
+];
+const failedFirst = ["abandoned", "unknown", "retrying", "running", "succeeded", "not-started"];
+const maxRows = 1_000;
+const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute, unless it runs version 0.7.0 or earlier. "
+  + "With any other scheduler, start that occurrence again.";
+
+export function openJobs(route, { isAdministrator, refresh }) {
+  const scan = new JobScan();
+  const table = makeTable("Jobs, failed ones first", columns);
+  const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
+  const result = make("p", { className: "result", role: "status", tabIndex: -1, hidden: true });
+  let rows = new Map();
+
+  async function read(signal) {
+    await scan.advance(signal);
+    const jobs = [...scan.jobs.values()].sort(compareJobs);
+
+    // An unchanged job reuses its row, which preserves the focus and the selection.
+    rows = new Map(jobs.slice(0, maxRows).map(job => {
+      const key = JSON.stringify({ ...job, holder: job.holder?.leaseId });
+      return [key, rows.get(key) ?? makeRow(table, createCells(job, createActions(job)))];
+    }));
+    arrange(table, [...rows.values()]);
+    table.element.hidden = jobs.length === 0;
+    say(summary, summarize(jobs, scan.completedAt));
+  }
+
+  function createActions(job) {
+    const isRetryable = job.state === "abandoned" || job.state === "unknown";
+    if (!isAdministrator || !isRetryable) return [];
+    const button = make("button", { type: "button", className: "small", textContent: "Retry", "aria-label": `Retry ${plainName(job.name)}` });
+
+    // The rows can move after the first click of a double-click, so the second one could hit another job's button.
+    button.addEventListener("click", event => {
+      if (event.detail <= 1) retry(job);
+    });
+    return [" ", button];
+  }
+
+  async function retry(job) {
+    const name = plainName(job.name);
+    try {
+      await retryJob(job);
+      say(result, `A retry of ${name} was requested. ${retryNote}`);
+    } catch (problem) {
+      const outcome = problem.isOutage ? `It is unknown whether the retry of ${name} was requested.` : `The retry of ${name} was rejected.`;
+      say(result, `${outcome} ${problem.message}`);
+    }
+    result.hidden = false;
+    result.focus();
+    scan.skipCooldown();
+    refresh();
+  }
+
+  table.element.hidden = true;
+  const element = make("section", { "aria-labelledby": "heading" },
+    make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
+    summary, result, table.element);
+  return { element, title, prefix: "", read, due() {}, heard() {} };
+}
+
+function compareJobs(left, right) {
+  return failedFirst.indexOf(left.state) - failedFirst.indexOf(right.state) || left.name.localeCompare(right.name, "en", { numeric: true });
+}
+
+function summarize(jobs, completedAt) {
+  const abandonedCount = jobs.filter(job => job.state === "abandoned").length;
+  const sentences = [`${many(jobs.length, "job")}, ${number(abandonedCount)} abandoned.`];
+  if (jobs.length > maxRows) sentences.push(`The first ${number(maxRows)} are shown.`);
+  sentences.push(completedAt === null ? "The list is incomplete, because Redis is still being scanned." : `Read at ${time(completedAt)}.`);
+  sentences.push("Times are in your time zone.");
+  if (jobs.some(job => job.state === "unknown")) {
+    sentences.push("An unknown state means that the occurrence is incomplete, and an older version didn't record its attempt limit.");
+  }
+  return sentences.join(" ");
+}
+
+function createCells(job, actions) {
+  return [
+    [make("a", { href: lockAddress(job.name) }, make("bdi", {}, ...nameNodes(job.name)))],
+    [make("span", { className: `event ${job.state}`, textContent: job.state.replace("-", " ") }), ...actions],
+    [job.schedule === null ? none : make("bdi", {}, ...nameNodes(job.schedule))],
+    [createTime(job.lastStarted)],
+    [number(job.attempts)],
+    [createTime(job.lastSuccess)],
+    [job.holder === null ? none : make("span", { className: "who" }, ...ownerNodes(job.holder), ...placeNodes(job.holder))],
+  ];
+}
+
+function createTime(value) {
+  return value === null ? none : make("time", { dateTime: value, textContent: time(new Date(value)) });
+}

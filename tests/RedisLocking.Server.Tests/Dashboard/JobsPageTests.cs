@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Playwright;
+using RedisLocking.Jobs;
+using RedisLocking.Server.Tests.Jobs;
+using RedisLocking.TestSupport;
+using static Microsoft.Playwright.Assertions;
+
+namespace RedisLocking.Server.Tests.Dashboard;
+
+/// <summary>Tests the dashboard page that lists and retries jobs.</summary>
+[Tier.System]
+public sealed class JobsPageTests(DashboardBrowser browser)
+{
+    [Fact]
+    public async Task Abandoned_job_is_listed_first_and_its_retry_succeeds_once_on_two_instances()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis, "Redis:KeyPrefix=locks");
+        await service.Locks.Job("cleanup").RunOnceAsync(FailedJob.Occurrence, (_, _) => Task.CompletedTask);
+        await FailedJob.CreateAsync(service.Locks, "invoice-export", "0 2 * * * (UTC)");
+        var time = new ManualTime();
+        var runs = new ConcurrentQueue<JobRun>();
+        var options = new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var firstLocks = new RedisLockProvider(options);
+        await using var secondLocks = new RedisLockProvider(options);
+        using var first = await StartInstanceAsync(firstLocks, time, runs);
+        using var second = await StartInstanceAsync(secondLocks, time, runs);
+
+        await browser.VisitAsync(service, async page =>
+        {
+            var states = page.Page.Locator("tbody .event");
+            await page.Link("Jobs").ClickAsync();
+            await Expect(states).ToHaveTextAsync(["abandoned", "succeeded"]);
+            await time.UntilArmedAsync(2);
+
+            // Both clicks are sent before the page can remove the button.
+            await page.Button("Retry invoice-export").EvaluateAsync("button => { button.click(); button.click(); }");
+            await Expect(states).ToHaveTextAsync(["retrying", "succeeded"]);
+            time.Advance(TimeSpan.FromMinutes(1));
+
+            await Expect(states).ToHaveTextAsync(["succeeded", "succeeded"]);
+        });
+
+        await time.UntilArmedAsync(2);
+        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+        runs.Select(run => (run.Occurrence, run.Attempt)).ShouldBe([(FailedJob.Occurrence, 2)]);
+    }
+
+    [Fact]
+    public async Task Jobs_page_escapes_markup_fits_a_phone_screen_and_offers_no_retry_to_a_reader()
+    {
+        const string markup = "<img src=x>";
+        await using var service = await DashboardService.StartWithKeysAsync();
+        await FailedJob.CreateAsync(service.Locks, markup + "\u202E", schedule: markup.PadRight(300, 's'));
+        await browser.VisitAsync(service, async page =>
+        {
+            await page.SignInAsync(DashboardService.ReadKey);
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(markup + @"\u{202e}");
+            await Expect(page.Page.Locator("main img, main button")).ToHaveCountAsync(0);
+            (await page.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth")).ShouldBe(0);
+        }, "#/jobs", new() { ViewportSize = new() { Width = 320, Height = 700 } });
+    }
+
+    private static async Task<IHost> StartInstanceAsync(ILockProvider locks, TimeProvider time, ConcurrentQueue<JobRun> runs)
+    {
+        // The schedule follows the Redis clock, so select a time of day that isn't due during the test.
+        var cron = FormattableString.Invariant($"30 {DateTimeOffset.UtcNow.AddHours(12).Hour} * * *");
+        var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "Shop" });
+        builder.Services.AddSingleton(locks).AddSingleton(time).AddSingleton(runs);
+        builder.Services.AddCronJob<Export>("invoice-export", cron, job => job.MaxAttempts = 1);
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private sealed class Export(ConcurrentQueue<JobRun> runs) : ICronJob
+    {
+        public Task RunAsync(JobRun run, CancellationToken cancellationToken)
+        {
+            runs.Enqueue(run);
+            return Task.CompletedTask;
+        }
+    }
+}
