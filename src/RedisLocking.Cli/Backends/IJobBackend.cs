@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Backends;
 
-/// <summary>Provides the operations of <see cref="IJobRecords"/> for a detached lease. All of them are idempotent.</summary>
+/// <summary>Lists and retries jobs, and provides the operations of <see cref="IJobRecords"/> for a detached lease. All of them are idempotent.</summary>
 internal interface IJobBackend
 {
     Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
@@ -16,4 +16,10 @@ internal interface IJobBackend
 
     /// <inheritdoc cref="IJobRecords.CancelAsync"/>
     Task CancelAsync(AcquiredLease lease, int attempt);
+
+    /// <summary>Lists one page of the jobs whose names start with the prefix. A job can appear on two pages.</summary>
+    Task<JobPageView> ListAsync(string prefix, string? cursor);
+
+    /// <summary>Allows the next attempt for an occurrence. Returns the reason if the request is rejected, or null if it's accepted.</summary>
+    Task<string?> RetryAsync(LockName name, DateTimeOffset occurrence, int attempts);
 }

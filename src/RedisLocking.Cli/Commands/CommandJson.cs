@@ -9,6 +9,9 @@ internal sealed record LeaseGranted(string Lease, string Name, long Token, doubl
 /// <summary>Represents the output of <c>release --json</c>.</summary>
 internal sealed record LeaseReleased(bool Released);
 
+/// <summary>Represents the output of <c>retry --json</c>.</summary>
+internal sealed record RetryAccepted(string Name, DateTimeOffset Occurrence, int Attempt);
+
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(LeaseGranted))]
 [JsonSerializable(typeof(LeaseReleased))]
@@ -17,4 +20,6 @@ internal sealed record LeaseReleased(bool Released);
 [JsonSerializable(typeof(EventView))]
 [JsonSerializable(typeof(IReadOnlyList<LockView>))]
 [JsonSerializable(typeof(IReadOnlyList<WaitView>))]
+[JsonSerializable(typeof(IReadOnlyList<JobView>))]
+[JsonSerializable(typeof(RetryAccepted))]
 internal sealed partial class CommandJson : JsonSerializerContext;

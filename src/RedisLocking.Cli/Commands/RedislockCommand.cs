@@ -70,6 +70,8 @@ internal static class RedislockCommand
         new WatchCommand().Create(host),
         new WaitsCommand().Create(host),
         new BreakCommand().Create(host),
+        new JobsCommand().Create(host),
+        new RetryCommand().Create(host),
         new BenchCommand().Create(host),
         new DoctorCommand().Create(host),
         CompletionsCommand.Create(host),

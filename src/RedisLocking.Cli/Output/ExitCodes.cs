@@ -11,6 +11,9 @@ internal static class ExitCodes
     /// <summary><c>break</c>: the lock had no holder, or the lease that the user confirmed no longer held it.</summary>
     public const int NotHeld = 1;
 
+    /// <summary><c>retry</c>: the job has no occurrence that can be retried.</summary>
+    public const int NotRetryable = 1;
+
     /// <summary>EX_USAGE: the command line is invalid.</summary>
     public const int Usage = 64;
 

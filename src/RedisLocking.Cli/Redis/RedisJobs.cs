@@ -19,5 +19,17 @@ internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
 
     public Task CancelAsync(AcquiredLease lease, int attempt) => _records.CancelAsync(ToJobLease(lease), attempt, CancellationToken.None).AsTask();
 
+    public async Task<JobPageView> ListAsync(string prefix, string? cursor)
+    {
+        var page = await locks.Administration.ListJobsAsync(prefix, cursor, ILockAdministration.MaxPageSize).ConfigureAwait(false);
+        return new JobPageView([.. page.Jobs.Select(ViewMapper.MapJob)], page.Next);
+    }
+
+    public async Task<string?> RetryAsync(LockName name, DateTimeOffset occurrence, int attempts)
+    {
+        var outcome = await locks.Administration.RetryJobAsync(name, occurrence, attempts).ConfigureAwait(false);
+        return JobRetries.FindRejectionReason(outcome);
+    }
+
     private JobLease ToJobLease(AcquiredLease lease) => JobLease.From(locks.Attach(new LeaseHandle(lease.Handle)));
 }

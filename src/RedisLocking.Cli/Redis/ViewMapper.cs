@@ -1,4 +1,6 @@
 using RedisLocking.Cli.Backends;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Redis;
 
@@ -21,6 +23,15 @@ internal static class ViewMapper
         wait.ProcessId,
         wait.Waited.TotalSeconds,
         [.. wait.Holders.Select(MapHolder)]);
+
+    public static JobView MapJob(JobInfo job) => new(
+        job.Name.Value,
+        JobStates.Format(job.State),
+        job.Schedule,
+        job.Status.LastStarted,
+        job.Status.Attempts,
+        job.Status.LastSuccess,
+        job.Holder is null ? null : MapHolder(job.Holder));
 
     public static HolderView MapHolder(LockHolder holder) => new(
         holder.LeaseId,

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
@@ -11,8 +10,6 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Accesses locks through the lock service.</summary>
 internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string> writeNote, TimeSpan timeout, TimeProvider clock) : ILockBackend
 {
-    private const int PageSize = 1000;
-
     private readonly ServiceClient _client = new(address, apiKey, clock);
     private readonly WaitLimit _waitLimit = new();
 
@@ -59,8 +56,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         string? cursor = null;
         do
         {
-            var cursorParameter = cursor is null ? "" : "&cursor=" + Uri.EscapeDataString(cursor);
-            var query = string.Create(CultureInfo.InvariantCulture, $"v1/locks?prefix={Uri.EscapeDataString(prefix)}&size={PageSize}{cursorParameter}");
+            var query = ServicePaths.Page("locks", prefix, cursor);
             var page = await SendAndReadAsync(ServiceClient.AnyLock, HttpMethod.Get, query, ServiceJson.Default.LocksBody, cancellationToken)
                 .ConfigureAwait(false);
             if (page is null)

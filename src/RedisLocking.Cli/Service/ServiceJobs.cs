@@ -52,6 +52,44 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
     public Task CancelAsync(AcquiredLease lease, int attempt) =>
         PostAsync(lease, "cancel", new JobStepBody(Attempt: attempt), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
 
+    public Task<JobPageView> ListAsync(string prefix, string? cursor)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Get, ServicePaths.Page("jobs", prefix, cursor));
+        return client.CallAsync(ServiceClient.AnyLock, request, timeout, ReadPageAsync, CancellationToken.None);
+
+        async Task<JobPageView> ReadPageAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
+        {
+            // Versions up to 0.7.0 treat the path as a job without a name, and return 400.
+            if (response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.NotFound)
+                throw CreateUnsupportedException("listing jobs");
+            if (problem is not null)
+                throw client.CreateResponseException(ServiceClient.AnyLock, response, problem);
+
+            var page = await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobPageView, token).ConfigureAwait(false);
+            return page is { Jobs: not null } ? page : throw client.CreateResponseException(ServiceClient.AnyLock, response, problem: null);
+        }
+    }
+
+    public Task<string?> RetryAsync(LockName name, DateTimeOffset occurrence, int attempts)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, ServicePaths.JobRetry(name))
+        {
+            Content = JsonContent.Create(new JobStepBody(occurrence, Attempts: attempts), ServiceJson.Default.JobStepBody),
+        };
+        return client.CallAsync(name, request, timeout, (response, problem, _) => Task.FromResult(ReadRejection(response, problem)), CancellationToken.None);
+
+        string? ReadRejection(HttpResponseMessage response, ProblemBody? problem) => response.StatusCode switch
+        {
+            HttpStatusCode.Accepted => null,
+            HttpStatusCode.Conflict when problem is { Code: "not-retryable" } => problem.Text,
+            HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => throw CreateUnsupportedException("retrying jobs"),
+            _ => throw client.CreateResponseException(name, response, problem),
+        };
+    }
+
+    private CommandException CreateUnsupportedException(string feature) =>
+        CommandException.Usage($"the lock service at {client.Address} does not support {feature}. Upgrade all of its instances, or use --redis.");
+
     private static string GetBeginPath(JobScheduler scheduler)
     {
         var path = $"begin?application={Uri.EscapeDataString(scheduler.Application)}";

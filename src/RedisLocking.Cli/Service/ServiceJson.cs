@@ -25,7 +25,7 @@ internal sealed record GrantedBody(string Lease, string Name, long Token, double
 internal sealed record NamedBody(string? Name, string? Lease);
 
 /// <summary>Represents the body of a job operation. Each operation sets only the properties that it needs.</summary>
-internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAttempts = null, int? Attempt = null);
+internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAttempts = null, int? Attempt = null, int? Attempts = null);
 
 /// <summary>Represents the attempt that was started, or the reason why none was started.</summary>
 internal sealed record JobStartBody(int? Attempt, string? Outcome);
@@ -60,6 +60,7 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail, 
 [JsonSerializable(typeof(BreakResult))]
 [JsonSerializable(typeof(EventView))]
 [JsonSerializable(typeof(JobStatus))]
+[JsonSerializable(typeof(JobPageView))]
 [JsonSerializable(typeof(JobStepBody))]
 [JsonSerializable(typeof(JobStartBody))]
 [JsonSerializable(typeof(ProblemBody))]

@@ -63,7 +63,7 @@ public sealed partial class ReferenceTests
     [Fact]
     public void Every_exit_code_is_documented()
     {
-        var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Order();
+        var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Distinct().Order();
 
         ExitCodeRowRegex().Matches(Document.GetSection(Page, "Exit codes"))
             .Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))

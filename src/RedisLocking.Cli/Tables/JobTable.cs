@@ -1,0 +1,39 @@
+using System.Globalization;
+using RedisLocking.Cli.Backends;
+using Spectre.Console;
+
+namespace RedisLocking.Cli.Tables;
+
+/// <summary>Writes jobs as a table on a terminal, or as tab-separated lines.</summary>
+internal static class JobTable
+{
+    private static readonly string[] Titles = ["job", "state", "schedule", "last occurrence", "attempts", "last success", "held by"];
+
+    public static void Write(IReadOnlyList<JobView> jobs)
+    {
+        if (jobs.Count == 0)
+            AnsiConsole.WriteLine("no jobs are recorded");
+        else
+            AnsiConsole.Write(TextTable.Create(Titles, jobs.Select(GetCells)));
+    }
+
+    public static void WriteLines(IReadOnlyList<JobView> jobs, TextWriter output)
+    {
+        foreach (var job in jobs)
+            output.WriteLine(string.Join('\t', GetCells(job)));
+    }
+
+    public static string FormatTime(DateTimeOffset? time) => time?.ToString("u", CultureInfo.InvariantCulture) ?? "";
+
+    // LockName escapes control characters. A schedule or an owner label can't contain any.
+    private static string[] GetCells(JobView job) =>
+    [
+        new LockName(job.Name).ToString(),
+        job.State,
+        job.Schedule ?? "",
+        FormatTime(job.LastStarted),
+        job.Attempts.ToString(CultureInfo.InvariantCulture),
+        FormatTime(job.LastSuccess),
+        job.Holder is null ? "" : LockRow.FormatHolder(job.Holder),
+    ];
+}

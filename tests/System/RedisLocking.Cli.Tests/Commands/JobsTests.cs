@@ -1,0 +1,39 @@
+using System.Text.Json;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Commands;
+
+/// <summary>Tests <c>redislock jobs</c> and <c>redislock retry</c>.</summary>
+public sealed class JobsTests
+{
+    private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Abandoned_job_is_listed_first_and_can_be_retried_with_Redis_and_with_the_service(bool usesService)
+    {
+        const string name = "z&/\u001B[2J";
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = usesService ? await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}") : null;
+        Task<Redislock.Result> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
+        var options = new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var locks = new RedisLockProvider(options);
+        var job = locks.Job(name, new() { MaxAttempts = 1, Scheduler = new("Shop") { Schedule = "@daily" } });
+        await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, (_, _) => throw new IOException("The disk is full.")));
+        await locks.Job("a").RegisterAsync();
+
+        (await RunAsync("jobs")).Output.ShouldBe("z&/\\u001B[2J\tabandoned\t@daily\t2024-01-01 02:00:00Z\t1\t\t\na\tnot-started\t\t\t0\t\t\n");
+        (await RunAsync("retry", name)).ExitCode.ShouldBe(0);
+        var listed = JsonDocument.Parse((await RunAsync("jobs", "z&", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
+        listed.EnumerateObject().Select(field => field.Name).ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder"]);
+        listed.GetProperty("state").GetString().ShouldBe("retrying");
+        (await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
+
+        var rejected = await RunAsync("retry", name);
+        rejected.ExitCode.ShouldBe(1);
+        rejected.Error.ShouldContain("already complete");
+    }
+}
