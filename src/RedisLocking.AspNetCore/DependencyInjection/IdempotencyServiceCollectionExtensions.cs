@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -43,6 +44,7 @@ public static class IdempotencyServiceCollectionExtensions
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStoreCheck>(provider, services));
         services.TryAddSingleton<CallerResolver>();
         services.TryAddSingleton<DuplicateResponder>();
+        services.TryAddSingleton<EndpointListProvider>(static provider => provider.GetRequiredService<ApplicationEndpoints>().GetCurrentEndpoints);
         services.TryAddSingleton<IdempotentEndpoints>();
         services.TryAddSingleton<IdempotentRun>();
         return services;

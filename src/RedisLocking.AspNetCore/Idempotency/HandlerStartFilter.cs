@@ -37,7 +37,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     }
 
     /// <summary>
-    /// Returns whether ASP.NET Core rejected the request because of its headers, before it called the handler. Such a response is discarded if the policy
+    /// Returns whether the request was rejected because of its headers, before the handler was called. Such a response is discarded if the policy
     /// allows that, so that the client can retry with corrected headers. If the cause is uncertain, the result is false, because the handler must not run
     /// twice. A rejection because of the path or the body can be stored, because a duplicate request would be rejected too.
     /// </summary>
@@ -52,6 +52,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
         {
             StatusCodes.Status400BadRequest => HasInvalidAntiforgeryToken(context) || (hasEmptyBody && IsRequiredHeaderMissing(context.Request, endpoint)),
             StatusCodes.Status415UnsupportedMediaType => hasEmptyBody && IsRequiredContentTypeMissing(context.Request, endpoint),
+            StatusCodes.Status428PreconditionRequired => endpoint.Metadata.GetMetadata<IfMatchRequirement>()?.IsMetBy(context.Request) is false,
             _ => false,
         };
     }

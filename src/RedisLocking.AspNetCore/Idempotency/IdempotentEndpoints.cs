@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
@@ -24,7 +23,7 @@ internal sealed class IdempotentEndpoints
     private readonly OnceFlag _storesChecked = new();
     private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
-    private readonly ApplicationEndpoints _applicationEndpoints;
+    private readonly EndpointListProvider _getEndpoints;
 
     public IdempotentEndpoints(
         IServiceProvider services,
@@ -32,7 +31,7 @@ internal sealed class IdempotentEndpoints
         IOptions<IdempotencyOptions> options,
         AnswerStoreCheck storeCheck,
         ILogger<IdempotentEndpoints> logger,
-        ApplicationEndpoints applicationEndpoints,
+        EndpointListProvider getEndpoints,
         IHostEnvironment? host = null)
     {
         _services = services;
@@ -41,7 +40,7 @@ internal sealed class IdempotentEndpoints
         _storeCheck = storeCheck;
         _logger = logger;
         _host = host;
-        _applicationEndpoints = applicationEndpoints;
+        _getEndpoints = getEndpoints;
         _readSettings = endpoint => FindEffectiveAttribute(endpoint.Metadata) is { } idempotent ? ReadSettings(endpoint, idempotent) : null;
     }
 
@@ -143,7 +142,7 @@ internal sealed class IdempotentEndpoints
     // replay the other's response.
     private EndpointIdentity Identify(Endpoint endpoint)
     {
-        var identity = new EndpointIdentity(Application, endpoint, _applicationEndpoints.GetCurrentEndpoints());
+        var identity = new EndpointIdentity(Application, endpoint, _getEndpoints());
         if (identity.HasIndistinguishableTwin)
             _logger.AmbiguousEndpoints(EndpointLocks.GetRawRoute(endpoint));
         return identity;

@@ -6,15 +6,10 @@ namespace RedisLocking.AspNetCore.Optimistic;
 /// <param name="bindsIfMatch">Whether the handler has an <c>IfMatch</c> parameter.</param>
 internal sealed class IfMatchRequirement(bool bindsIfMatch)
 {
-    /// <summary>Runs the request if it has a precondition. Otherwise, returns 428, which isn't stored for the request's idempotency key.</summary>
-    public Task RunOrRejectAsync(HttpContext context, RequestDelegate next)
-    {
-        // A handler that reads If-Match itself might ignore If-None-Match, and would then overwrite the entry unconditionally.
-        var hasPrecondition = context.Request.Headers.IfMatch.Count > 0 || (bindsIfMatch && ETags.IsCreateOnly(context.Request));
-        if (hasPrecondition)
-            return next(context);
+    // A handler that reads If-Match itself might ignore If-None-Match, and would then overwrite the entry unconditionally.
+    public bool IsMetBy(HttpRequest request) => request.Headers.IfMatch.Count > 0 || (bindsIfMatch && ETags.IsCreateOnly(request));
 
-        context.DoNotKeepAnswer();
-        return VersionResponses.WriteMissingVersionAsync(context);
-    }
+    /// <summary>Runs the request if it has a precondition. Otherwise, returns 428.</summary>
+    public Task RunOrRejectAsync(HttpContext context, RequestDelegate next) =>
+        IsMetBy(context.Request) ? next(context) : VersionResponses.WriteMissingVersionAsync(context);
 }
