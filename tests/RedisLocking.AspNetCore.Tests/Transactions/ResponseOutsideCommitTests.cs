@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.AspNetCore.Tests.Idempotency;
 using RedisLocking.TestSupport;
 
