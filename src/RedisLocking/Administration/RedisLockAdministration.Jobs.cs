@@ -21,7 +21,7 @@ internal sealed partial class RedisLockAdministration
     {
         JobRetries.ThrowIfInvalid(name, occurrence, attempts);
         cancellationToken.ThrowIfCancellationRequested();
-        await background.WaitAsync(name).ConfigureAwait(false);
+        await background.WaitAsync(name, cancellationToken).ConfigureAwait(false);
         return await jobs.RetryAsync(name, occurrence, attempts, cancellationToken).ConfigureAwait(false);
     }
 
