@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tables;
 /// <summary>Writes jobs as a table on a terminal, or as tab-separated lines.</summary>
 internal static class JobTable
 {
-    private static readonly string[] Titles = ["job", "state", "schedule", "last occurrence", "attempts", "last success", "held by"];
+    private static readonly string[] Titles = ["job", "state", "schedule", "occurrence", "attempts", "last success", "held by"];
 
     public static void Write(IReadOnlyList<JobView> jobs)
     {
