@@ -115,12 +115,20 @@ public sealed class RedisLockOptions : IRedisOptions
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
+    /// Gets or sets a value indicating whether <see cref="LocalPassBudget"/> grows with the network latency and <see cref="MaxTurn"/> defaults to 25 ms,
+    /// which increases the throughput of contended locks. Set it to true to give a keyed or directly constructed provider the defaults of
+    /// <c>AddRedisLocks</c>.
+    /// </summary>
+    /// <value>The default is null, which means true with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and otherwise false.</value>
+    public bool? AdaptToLatency { get; set; }
+
+    /// <summary>
     /// Gets or sets how long a lock can pass between waiters in this process, without a round trip, while another process waits for it. After
     /// this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from when the last request
     /// that confirmed the lock was sent. If a round trip takes longer than this, each waiter needs a round trip.
     /// </summary>
     /// <value>
-    /// From zero (strict order between processes) to 10 s. The default is 2 ms. With <c>AddRedisLocks</c>, unless you set this option, the provider
+    /// From zero (strict order between processes) to 10 s. The default is 2 ms. With <see cref="AdaptToLatency"/>, the provider
     /// increases the budget to three times the shortest recent round trip, up to 20 ms or <see cref="MaxTurn"/>, whichever is less.
     /// </value>
     /// <remarks>This property doesn't reflect such an increase.</remarks>
@@ -140,7 +148,7 @@ public sealed class RedisLockOptions : IRedisOptions
     /// increases the throughput of a contended lock if its work takes about as long as a round trip.
     /// </summary>
     /// <value>
-    /// From zero to 10 s. The default is null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and otherwise zero.
+    /// From zero to 10 s. The default is null, which means 25 ms with <see cref="AdaptToLatency"/>, and otherwise zero.
     /// </value>
     /// <remarks>Ignored if <see cref="LocalPassBudget"/> is zero.</remarks>
     public TimeSpan? MaxTurn { get; set; }
@@ -216,21 +224,19 @@ public sealed class RedisLockOptions : IRedisOptions
 
     /// <summary>
     /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>. Such an application might rely on that value to
-    /// limit how long this process keeps a lock while another process waits, so <see cref="AdaptsToLatency"/> is ignored.
+    /// limit how long this process keeps a lock while another process waits, so <see cref="AdaptToLatency"/> defaults to false.
     /// </summary>
     internal bool IsLocalPassBudgetSet { get; set; }
 
-    /// <summary>
-    /// Gets or sets a value indicating whether <see cref="LocalPassBudget"/> and <see cref="MaxTurn"/> have the defaults of <c>AddRedisLocks</c>.
-    /// </summary>
-    internal bool AdaptsToLatency { get; set; }
+    /// <summary>Gets or sets a value indicating whether <see cref="AdaptToLatency"/> has the default of <c>AddRedisLocks</c>.</summary>
+    internal bool UsesRecommendedDefaults { get; set; }
 
     /// <summary>Gets the limit up to which latency can increase <see cref="LocalPassBudget"/>.</summary>
     internal TimeSpan MaxLocalPassBudget
     {
         get
         {
-            if (!AdaptsToLatency || IsLocalPassBudgetSet)
+            if (!IsAdaptive || LocalPassBudget >= MaxDerivedPassBudget)
                 return LocalPassBudget;
 
             // A turn always includes its first budget, so a budget above MaxTurn would delay other processes for longer than the application allows.
@@ -247,7 +253,7 @@ public sealed class RedisLockOptions : IRedisOptions
                 return TimeSpan.Zero;
             if (MaxTurn is { } maxTurn)
                 return maxTurn;
-            return AdaptsToLatency && !IsLocalPassBudgetSet ? DefaultMaxTurn : TimeSpan.Zero;
+            return IsAdaptive ? DefaultMaxTurn : TimeSpan.Zero;
         }
     }
 
@@ -266,6 +272,8 @@ public sealed class RedisLockOptions : IRedisOptions
     internal TimeSpan EffectiveHoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);
 
     internal bool UsesHoldOff => Quorum is { Count: > 0 } || RestartHoldOff is not null;
+
+    private bool IsAdaptive => AdaptToLatency ?? (UsesRecommendedDefaults && !IsLocalPassBudgetSet);
 
     internal RedisLockOptions Clone() => (RedisLockOptions)MemberwiseClone();
 }

@@ -78,7 +78,7 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>
     /// Registers a keyed <see cref="ILockProvider"/> with a dedicated connection, so that an application can use multiple Redis servers. Inject it
-    /// with <c>[FromKeyedServices(key)]</c>. See <see cref="AddRedisLocking(IServiceCollection, string, Action{RedisLockOptions}?)"/>.
+    /// with <c>[FromKeyedServices(key)]</c>. Set <see cref="RedisLockOptions.AdaptToLatency"/> to get the defaults of <c>AddRedisLocks</c>.
     /// </summary>
     public static IServiceCollection AddKeyedRedisLocking(
         this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
@@ -89,7 +89,8 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>
     /// Registers a keyed <see cref="ILockProvider"/> that uses an application-managed connection. Inject it with <c>[FromKeyedServices(key)]</c>.
-    /// See <see cref="AddRedisLocking(IServiceCollection, Func{IServiceProvider, IConnectionMultiplexer}, Action{RedisLockOptions}?)"/>.
+    /// The factory is called at startup, or earlier if the provider is needed.
+    /// Set <see cref="RedisLockOptions.AdaptToLatency"/> to get the defaults of <c>AddRedisLocks</c>.
     /// </summary>
     public static IServiceCollection AddKeyedRedisLocking(
         this IServiceCollection services, object key, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
@@ -101,7 +102,8 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>
     /// Registers a keyed <see cref="ILockProvider"/> with options from a configuration section. Inject it with <c>[FromKeyedServices(key)]</c>.
-    /// See <see cref="AddRedisLocking(IServiceCollection, IConfiguration)"/>.
+    /// The keys of the section are the properties of <see cref="RedisLockOptions"/>.
+    /// Set <see cref="RedisLockOptions.AdaptToLatency"/> to get the defaults of <c>AddRedisLocks</c>.
     /// </summary>
     public static IServiceCollection AddKeyedRedisLocking(this IServiceCollection services, object key, IConfiguration section)
     {

@@ -73,7 +73,7 @@ public static class RedisLocksServiceCollectionExtensions
         {
             if (services.GetService<IConfiguration>() is { } configuration)
                 BindSection(options, configuration);
-            options.AdaptsToLatency = true;
+            options.UsesRecommendedDefaults = true;
             configure?.Invoke(options);
         });
         builder.PostConfigure<IServiceProvider>((options, services) =>

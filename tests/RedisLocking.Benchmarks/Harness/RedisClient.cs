@@ -30,7 +30,7 @@ internal sealed class RedisClient : IAsyncDisposable
     public RedisLockProvider CreateProvider(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
     {
         // Use the same defaults as AddRedisLocks.
-        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptsToLatency = true };
+        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptToLatency = true };
         configure?.Invoke(options);
         return new RedisLockProvider(Connection, options, time);
     }

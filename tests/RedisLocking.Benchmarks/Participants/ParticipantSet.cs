@@ -20,7 +20,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     private readonly RedisLockProvider _locksWithShortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
     private readonly RedisLockProvider _locksWithFixedBudget = redis.CreateProvider(keyPrefix, configure: options =>
     {
-        options.LocalPassBudget = TimeSpan.FromMilliseconds(2);
+        options.AdaptToLatency = false;
         options.MaxTurn = TimeSpan.FromMilliseconds(25);
     });
 

@@ -31,7 +31,7 @@ internal static class Registrations
     public static void RegisterKeyedProvider(IHostApplicationBuilder builder)
     {
         #region keyed-provider
-        builder.Services.AddKeyedRedisLocking("billing", "billing-redis:6379");
+        builder.Services.AddKeyedRedisLocking("billing", "billing-redis:6379", options => options.AdaptToLatency = true);
         #endregion
     }
 

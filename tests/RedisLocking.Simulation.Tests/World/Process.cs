@@ -175,7 +175,7 @@ internal sealed class Process
             RestartHoldOff = scenario.HoldOff,
             ReleaseInBackground = scenario.ReleasesInBackground,
             OperationDeadline = scenario.OperationDeadline,
-            AdaptsToLatency = scenario.DerivesBudget && !IsOlderVersion,
+            AdaptToLatency = scenario.DerivesBudget && !IsOlderVersion,
             MaxTurn = IsOlderVersion ? null : scenario.MaxTurn,
             MaxOutage = scenario.MaxOutage,
             Deadlocks = { Detect = false },

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -13,6 +14,7 @@ public sealed class DefaultTurnTests
     [InlineData("Ttl", "00:00:10", 25)]
     [InlineData("LocalPassBudget", "00:00:00.002", 0)]
     [InlineData("MaxTurn", "00:00:00", 0)]
+    [InlineData("AdaptToLatency", "false", 0)]
     public void AddRedisLocks_enables_MaxTurn_unless_the_configuration_overrides_it(string? option, string? value, int milliseconds) =>
         GetMaxTurn(builder =>
         {
@@ -64,6 +66,43 @@ public sealed class DefaultTurnTests
             builder.Services.AddRedisLocking("localhost");
             builder.Services.Configure<RedisLockOptions>(options => options.MaxTurn = TimeSpan.FromMilliseconds(25));
         }).ShouldBe(2);
+
+    [Theory]
+    [InlineData(null, 0, 2)]
+    [InlineData(true, 25, 20)]
+    public void Keyed_and_direct_providers_get_the_defaults_of_AddRedisLocks_only_with_AdaptToLatency(bool? adapts, int maxTurn, int maxBudget)
+    {
+        using var section = new ConfigurationManager { ["ConnectionString"] = "localhost", ["AdaptToLatency"] = adapts?.ToString() };
+        RedisLockOptions[] setups =
+        [
+            new RedisLockOptions { AdaptToLatency = adapts },
+            section.Get<RedisLockOptions>()!, // The binder also assigns LocalPassBudget.
+            GetKeyedOptions(services => services.AddKeyedRedisLocking("billing", section)),
+            GetKeyedOptions(services => services.AddKeyedRedisLocking("billing", "localhost", options => options.AdaptToLatency = adapts)),
+        ];
+
+        setups.ShouldAllBe(options => options.EffectiveMaxTurn.TotalMilliseconds == maxTurn);
+        setups.ShouldAllBe(options => options.MaxLocalPassBudget.TotalMilliseconds == maxBudget);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(5, 20)]
+    [InlineData(50, 50)]
+    public void AdaptToLatency_treats_a_positive_LocalPassBudget_as_the_minimum(int budget, int maxBudget)
+    {
+        var options = new RedisLockOptions { AdaptToLatency = true, LocalPassBudget = TimeSpan.FromMilliseconds(budget) };
+
+        options.MaxLocalPassBudget.TotalMilliseconds.ShouldBe(maxBudget);
+    }
+
+    private static RedisLockOptions GetKeyedOptions(Action<IServiceCollection> register)
+    {
+        var services = new ServiceCollection();
+        register(services);
+        using var provider = services.BuildServiceProvider();
+        return provider.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get("billing");
+    }
 
     private static double GetMaxTurn(Action<IHostApplicationBuilder> setUp) => GetOptions(setUp).EffectiveMaxTurn.TotalMilliseconds;
 
