@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests;
 
-/// <summary>Creates providers for tests. On a shared server, each test uses a separate key prefix.</summary>
+/// <summary>Creates providers with the defaults of <c>AddRedisLocks</c>. On a shared server, each test uses a separate key prefix.</summary>
 internal static class Providers
 {
     public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) => Open(
@@ -16,7 +16,7 @@ internal static class Providers
 
     public static RedisLockProvider Open(string connectionString, Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {
-        var options = new RedisLockOptions { ConnectionString = connectionString };
+        var options = new RedisLockOptions { ConnectionString = connectionString, UsesRecommendedDefaults = true };
         configure?.Invoke(options);
         return new RedisLockProvider(options, time);
     }

@@ -59,11 +59,9 @@ internal static class CampaignWorker
 
     private static ILockProvider CreateProvider(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
     {
-        var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
-
-        // Vary MaxTurn, so that processes with long and short turns share the locks.
-        if (options.Seed % 2 == 0)
-            settings.MaxTurn = TimeSpan.FromMilliseconds(25);
+        // Two in three processes have the defaults of AddRedisLocks. The others have the short turns of the older calls.
+        var hasRecommendedDefaults = options.Seed % 3 != 0;
+        var settings = new RedisLockOptions { AdaptToLatency = hasRecommendedDefaults, ReleaseInBackground = options.ReleasesInBackground };
 
         // Set the hold-off to exactly the lease TTL, so that the campaign detects a hold-off that expires too early.
         if (options.IsHeldOff)
