@@ -1,5 +1,4 @@
--- Ends a single lease whose lock has no waiters: that of a reader or writer that stands alone, or a permit. It stands before release.lua,
--- which handles all other cases.
+-- Releases a single lease whose lock has no waiters. In all other cases, the script continues with release.lua.
 --
 -- KEYS     as in Permits/release.lua
 -- ARGV     as in Permits/release.lua
@@ -7,8 +6,11 @@
 if #ARGV == 3 then
   local call, lock, id = redis.call, KEYS[2], ARGV[3]
   if not string.find(id, 's%d+$', -12) then
-    if call('MGET', lock)[1] == id then
+    local alone = call('MGET', lock)[1]
+    if alone == id then
       call('DEL', lock)
+      return string.char(0, 0, 0, 0, 0, 0, 0, 1)
+    elseif not alone and call('EXISTS', KEYS[3]) == 0 and redis.pcall('ZREM', lock, id) == 1 then
       return string.char(0, 0, 0, 0, 0, 0, 0, 1)
     end
   elseif call('EXISTS', KEYS[3]) == 0 and redis.pcall('ZREM', lock, id) == 1 then

@@ -132,7 +132,7 @@ internal sealed class RedisScript
         return Loaded.GetOrAdd((holdOff, fileNames), static key => Assemble(key.HoldOff, key.Files.Split(' ')));
     }
 
-    /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
+    /// <summary>Loads a frequently used script, preceded by a fast path for its most common calls.</summary>
     /// <remarks>
     /// With a restart hold-off, the fast path is omitted: the script must first check whether the server can grant locks, so nothing would be saved.
     /// Without a hold-off, the flag for undeclared keys is omitted, because the script rarely accesses such a key, for example for a lease in a
