@@ -22,6 +22,7 @@ internal partial class LockCoordinator
     protected virtual bool TryPass_NeedsGate(LockEntry entry, TimeSpan now, out Step step)
     {
         step = Step.None;
+        RecordRelease_NeedsGate(entry, now);
         if (!CanPass_NeedsGate(entry, now))
             return false;
 
@@ -77,16 +78,9 @@ internal partial class LockCoordinator
         Waiters.Remove(next);
         var token = entry.Tokens.Take();
         var step = AssignToWaiter_NeedsGate(entry, next, token, handoffKind, now);
-
-        // Send a token request while this lease is held, so that the next waiter isn't delayed by it. There are two reasons to do so: the budget is about to
-        // expire, or the entry's first lease took the last token and the previous turn indicates that the entry will pass again. A lease is the first one
-        // unless it was passed locally. A pinned entry never passes, so it needs no request.
         var isFirstLease = handoffKind != LockResults.Local;
-        var expectsToNeedTokens = isFirstLease && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0;
-        var needsReply = _turn.NeedsReplyAt(now) || expectsToNeedTokens;
-        var canSendRequest = !entry.Tokens.HasPendingRequest && !entry.IsPinned;
-        var shouldFetch = needsReply && Waiters.Count > 0 && canSendRequest;
-        if (!shouldFetch)
+        var sendsNow = PlanConfirmation_NeedsGate(entry, isFirstLease, now);
+        if (!sendsNow)
             return step;
 
         var tokenCount = BeginTokenRequest_NeedsGate(entry);

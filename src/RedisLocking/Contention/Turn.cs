@@ -43,11 +43,24 @@ internal struct Turn
     /// Returns whether a request to renew the budget should be sent while the lease that starts now is held, because sending it after the release
     /// would delay the next caller.
     /// </summary>
-    public readonly bool NeedsReplyAt(TimeSpan now)
+    /// <param name="now">The current time.</param>
+    /// <param name="holdTime">The expected hold time of the lease, or zero if it's unknown.</param>
+    public readonly bool NeedsReplyAt(TimeSpan now, TimeSpan holdTime = default)
     {
-        var budgetEndsWithinRoundTrip = now + _roundTrip >= _budgetEndsAt;
+        var budgetEndsWithinRoundTrip = now + holdTime + _roundTrip >= _budgetEndsAt;
         var canExtendBudget = _budgetEndsAt < _endsAt;
         return IsActiveAt(now) && budgetEndsWithinRoundTrip && canExtendBudget;
+    }
+
+    /// <summary>Returns whether a lease that starts now is expected to be released during the turn.</summary>
+    public readonly bool HasTimeFor(TimeSpan holdTime, TimeSpan now) => IsActiveAt(now + holdTime);
+
+    /// <summary>Returns how long after the start of a lease to send the request that confirms its release.</summary>
+    public readonly TimeSpan GetConfirmationDelay(LockKind kind, TimeSpan holdTime)
+    {
+        // A confirmation is usable from its reply until its budget expires. Aim for a release in the middle of that period.
+        var usablePeriod = kind.LocalPassBudget - _roundTrip;
+        return usablePeriod > TimeSpan.Zero ? holdTime - _roundTrip - (usablePeriod / 2) : TimeSpan.Zero;
     }
 
     /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sentAt"/>.</summary>

@@ -198,6 +198,9 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Returns whether less than half of the TTL remains, which happens if a renewal is overdue or the maximum hold time is near.</summary>
     public bool NeedsExtensionAt(TimeSpan now) => LocalDeadline - now < EffectiveTtl / 2;
 
+    /// <summary>Returns whether the entry is valid, and a full TTL from <paramref name="now"/> doesn't exceed the maximum hold time.</summary>
+    public bool CanResetTtlAt(TimeSpan now) => !IsInvalidAt(now) && GetRenewalTtl(now) == Ttl;
+
     public bool HasTerms(LeaseTerms terms) => terms == _terms;
 
     /// <summary>Assigns the entry to a lease. The first lease starts the renewals.</summary>

@@ -139,10 +139,71 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         (second.Entry == first.Entry).ShouldBe(isPassed);
     }
 
+    [Fact]
+    public async Task Mutex_is_confirmed_once_shortly_before_its_expected_release_and_passes_without_another_call()
+    {
+        await using var busy = await OpenAsync(maxTurn: 25);
+        var callers = await BeginSecondLeaseAsync(busy, firstHoldTime: 6);
+        var holder = (RedisLease)await callers[1];
+        var callsBefore = busy.Network.ScriptCalls;
+
+        Time.Advance(TimeSpan.FromMilliseconds(4));
+        busy.Network.ScriptCalls.ShouldBe(callsBefore);
+        Time.Advance(TimeSpan.FromMilliseconds(1));
+        await Eventually.BecomesTrueAsync(() => !HasPendingTokenRequest(holder.Entry), "the confirmation has arrived");
+        Time.Advance(TimeSpan.FromMilliseconds(1));
+        busy.Network.HoldReplies();
+
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        busy.Network.ScriptCalls.ShouldBe(callsBefore + 1);
+        busy.Network.PassReplies();
+        await AwaitAndReleaseAsync(callers[2]);
+    }
+
+    [Fact]
+    public async Task Delayed_confirmation_does_not_extend_a_mutex_beyond_MaxHold()
+    {
+        await using var busy = await OpenAsync(maxTurn: 25, maxHold: new RedisLockOptions().Ttl);
+        var callers = await BeginSecondLeaseAsync(busy, firstHoldTime: 6);
+        var holder = (RedisLease)await callers[1];
+        var expiresAt = holder.Entry.ExpiresAt;
+
+        Time.Advance(TimeSpan.FromMilliseconds(6));
+
+        HasPendingTokenRequest(holder.Entry).ShouldBeFalse();
+        holder.Entry.ExpiresAt.ShouldBe(expiresAt);
+        await holder.DisposeAsync();
+        await AwaitAndReleaseAsync(callers[2]);
+    }
+
     private static bool HasPendingTokenRequest(LockEntry entry) =>
         entry.Owner is PermitCoordinator permit ? permit.HasPendingTokenRequest : entry.Tokens.HasPendingRequest;
 
-    private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
+    private Task<Peer> OpenAsync(double maxTurn, TimeSpan? maxHold = null)
+    {
+        return Peer.OpenAsync(Server, Prefix, Configure, Time);
+
+        void Configure(RedisLockOptions options)
+        {
+            options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn);
+            options.MaxHold = maxHold;
+        }
+    }
+
+    /// <summary>Passes a mutex from the first of three callers to the second, with round trips of 0.5 ms.</summary>
+    private async Task<List<Task<ILockLease>>> BeginSecondLeaseAsync(Peer peer, double firstHoldTime)
+    {
+        var callers = await BeginTurnAfterHandoffAsync(peer, callerCount: 3, roundTrip: 0.5);
+        var first = (RedisLease)await callers[0];
+        Time.Advance(TimeSpan.FromMilliseconds(firstHoldTime));
+        peer.Network.HoldReplies();
+        var callsBefore = peer.Network.ScriptCalls;
+        var release = first.ReleaseAsync().WithTestTimeout();
+        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > callsBefore, "the release requests a confirmation");
+        await DeliverGrantAsync(peer, callers[1], roundTrip: 0.5);
+        await release;
+        return callers;
+    }
 
     /// <summary>Completes when the first caller holds the lock. All callers arrive before Redis replies.</summary>
     private async Task<List<Task<ILockLease>>> BeginTurnAsync(Peer peer, string kind, double roundTrip)
