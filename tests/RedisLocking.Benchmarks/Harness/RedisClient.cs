@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Optimistic;
 using StackExchange.Redis;
 
@@ -7,7 +8,7 @@ namespace RedisLocking.Benchmarks.Harness;
 internal sealed class RedisClient : IAsyncDisposable
 {
     // The deadline is long so that a busy machine worsens the results instead of failing the run.
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
     private RedisClient(ConnectionMultiplexer connection) => Connection = connection;
 
@@ -26,14 +27,34 @@ internal sealed class RedisClient : IAsyncDisposable
         return new RedisClient(await ConnectionMultiplexer.ConnectAsync(options));
     }
 
-    /// <summary>Creates a lock provider on this connection, which the baselines also use.</summary>
-    public RedisLockProvider CreateProvider(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
+    /// <summary>Creates a lock provider with <c>AddRedisLocks</c> on this connection, which the baselines also use.</summary>
+    public RedisLockProvider CreateProvider(string keyPrefix, Action<RedisLockOptions>? configure = null)
     {
-        // Use the same defaults as AddRedisLocks.
-        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptToLatency = true };
-        configure?.Invoke(options);
-        return new RedisLockProvider(Connection, options, time);
+        var services = new ServiceCollection().AddSingleton<IConnectionMultiplexer>(Connection);
+        services.AddRedisLocks(connectionName: null, options =>
+        {
+            options.KeyPrefix = keyPrefix;
+            options.OperationDeadline = Deadline;
+            configure?.Invoke(options);
+        });
+        return (RedisLockProvider)services.BuildServiceProvider().GetRequiredService<ILockProvider>();
     }
+
+    /// <summary>Creates a keyed lock provider as the manual describes.</summary>
+    public RedisLockProvider CreateKeyedProvider(string keyPrefix)
+    {
+        var services = new ServiceCollection().AddKeyedRedisLocking("keyed", _ => Connection, options =>
+        {
+            options.KeyPrefix = keyPrefix;
+            options.OperationDeadline = Deadline;
+            options.AdaptToLatency = true;
+        });
+        return (RedisLockProvider)services.BuildServiceProvider().GetRequiredKeyedService<ILockProvider>("keyed");
+    }
+
+    /// <summary>Constructs a lock provider directly, as the manual describes.</summary>
+    public RedisLockProvider CreateDirectProvider(string keyPrefix, TimeProvider? time = null) =>
+        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptToLatency = true }, time);
 
     public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
 

@@ -17,12 +17,9 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
 
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
     private readonly RedLockParticipant _redLockWithShortPauses = new(redis.Connection, keyPrefix, hasShortPauses: true);
-    private readonly RedisLockProvider _locksWithShortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
-    private readonly RedisLockProvider _locksWithFixedBudget = redis.CreateProvider(keyPrefix, configure: options =>
-    {
-        options.AdaptToLatency = false;
-        options.MaxTurn = TimeSpan.FromMilliseconds(25);
-    });
+    private readonly RedisLockProvider _locksWithShortTurns = redis.CreateProvider(keyPrefix, configure: options => options.AdaptToLatency = false);
+    private readonly RedisLockProvider _keyedLocks = redis.CreateKeyedProvider(keyPrefix);
+    private readonly RedisLockProvider _directLocks = redis.CreateDirectProvider(keyPrefix);
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);
@@ -31,7 +28,8 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     {
         (RedisLockingParticipant.Title, _) => new RedisLockingParticipant(locks, kind),
         (RedisLockingParticipant.ShortTurnsTitle, _) => new RedisLockingParticipant(_locksWithShortTurns, kind),
-        (RedisLockingParticipant.FixedBudgetTitle, _) => new RedisLockingParticipant(_locksWithFixedBudget, kind),
+        (RedisLockingParticipant.KeyedTitle, _) => new RedisLockingParticipant(_keyedLocks, kind),
+        (RedisLockingParticipant.DirectTitle, _) => new RedisLockingParticipant(_directLocks, kind),
         (DistributedLockParticipant.Title, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: false),
         (DistributedLockParticipant.ShortPausesTitle, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: true),
         (RedLockParticipant.Title, LockKind.Mutex) => _redLock,
@@ -45,6 +43,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
         _redLock.Dispose();
         _redLockWithShortPauses.Dispose();
         await _locksWithShortTurns.DisposeAsync();
-        await _locksWithFixedBudget.DisposeAsync();
+        await _keyedLocks.DisposeAsync();
+        await _directLocks.DisposeAsync();
     }
 }

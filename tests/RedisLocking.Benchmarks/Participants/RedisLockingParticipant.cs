@@ -7,8 +7,9 @@ namespace RedisLocking.Benchmarks.Participants;
 internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind = LockKind.Mutex) : IWaitingParticipant
 {
     public const string Title = "RedisLocking";
-    public const string ShortTurnsTitle = "RedisLocking, MaxTurn = 0";
-    public const string FixedBudgetTitle = "RedisLocking, 2 ms budget";
+    public const string ShortTurnsTitle = "RedisLocking, not adaptive";
+    public const string KeyedTitle = "RedisLocking, keyed";
+    public const string DirectTitle = "RedisLocking, direct";
 
     public string Name { get; init; } = Title;
 

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Benchmarks.Baselines;
 using RedisLocking.Benchmarks.Harness;
@@ -33,13 +34,18 @@ internal static class RequestApp
 
     private static readonly TimeSpan KeepFor = TimeSpan.FromSeconds(10);
 
-    public static async Task<WebApplication> StartAsync(RedisLockProvider locks, RedisClient redis, string keyPrefix)
+    public static async Task<WebApplication> StartAsync(RedisClient redis, string keyPrefix)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers);
-        builder.Services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { KeepFor = KeepFor });
+        builder.Services.AddSingleton<IConnectionMultiplexer>(redis.Connection);
+        builder.AddRedisLocks(connectionName: null, options =>
+        {
+            options.KeyPrefix = keyPrefix;
+            options.OperationDeadline = RedisClient.Deadline;
+        });
+        builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = options.DefaultPolicy with { KeepFor = KeepFor });
         builder.Services.AddControllers();
         AddIdempotentApiBaseline(builder.Services, redis, keyPrefix);
         var app = builder.Build();

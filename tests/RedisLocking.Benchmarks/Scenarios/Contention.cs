@@ -12,10 +12,11 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <param name="MaxWriterWait">The longest wait for a write lock.</param>
 /// <param name="MaxWaitInLastProcess">The longest wait in the last process.</param>
 /// <param name="Commands">The Redis commands per acquisition, including those in scripts.</param>
+/// <param name="Scripts">The script calls per acquisition.</param>
 /// <param name="Holds">The intervals in which the lock was held. Empty if no work runs under the lock.</param>
 internal sealed record ContentionResult(
     double PerSecond, LatencyHistogram Waits, TimeSpan MaxWait, TimeSpan MaxWriterWait, TimeSpan MaxWaitInLastProcess, double Commands,
-    IReadOnlyList<RecordedHold> Holds);
+    double Scripts, IReadOnlyList<RecordedHold> Holds);
 
 /// <summary>Runs turns in which waiters in one or more processes acquire the same lock as often as possible.</summary>
 /// <param name="workers">The worker processes.</param>
@@ -49,6 +50,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.MaxWriterWait)),
             Stopwatch.GetElapsedTime(0, replies[^1].MaxWait),
             (double)commands.All / acquisitions,
+            (double)commands.Scripts / acquisitions,
             holds);
     }
 

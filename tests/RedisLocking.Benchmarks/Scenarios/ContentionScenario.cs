@@ -12,6 +12,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     private const int Processes = BenchmarkRun.SharedProcesses;
 
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(1);
+    private static readonly string[] Setups = [RedisLockingParticipant.Title, RedisLockingParticipant.KeyedTitle, RedisLockingParticipant.DirectTitle];
     private static readonly string[] ClosestCompetitors =
         [RedisLockingParticipant.Title, RedisLockingParticipant.ShortTurnsTitle, DistributedLockParticipant.ShortPausesTitle];
 
@@ -31,7 +32,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
     public string Summary => summary;
 
-    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(this == Mutex ? 190 : 75);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(this == Mutex ? 220 : 75);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -59,10 +60,10 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
         if (run.Network?.Endpoint is not { } remote)
             yield break;
-        string[] withFixedBudget = [allParticipants[0], RedisLockingParticipant.FixedBudgetTitle, .. allParticipants.Skip(1)];
-        yield return new($"{Processes} processes, network, work", withFixedBudget, remote, waitersByProcess, Work);
+        yield return new($"{Processes} processes, network, work", allParticipants, remote, waitersByProcess, Work);
         if (this != Mutex)
             yield break;
+        yield return new($"{Processes} processes, network, work, setups", Setups, remote, waitersByProcess, Work);
         yield return new($"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, waitersByProcess, 10 * Work);
         yield return new("16 waiters against 1, network, work", ClosestCompetitors, remote, [16, 1], Work);
     }
@@ -84,11 +85,12 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         yield return ("p50 ms", results.Median(result => result.Waits.GetPercentileMicroseconds(0.5)) / 1000);
         yield return ("longest ms", results.Max(result => result.MaxWait).TotalMilliseconds);
         if (kinds.Contains(LockKind.Write))
-            yield return ("of a writer", results.Max(result => result.MaxWriterWait).TotalMilliseconds);
+            yield return ("longest writer ms", results.Max(result => result.MaxWriterWait).TotalMilliseconds);
         var hasManyWaitersAgainstOne = waiters is [> 1, 1];
         if (hasManyWaitersAgainstOne)
-            yield return ("of the one", results.Max(result => result.MaxWaitInLastProcess).TotalMilliseconds);
+            yield return ("single waiter ms", results.Max(result => result.MaxWaitInLastProcess).TotalMilliseconds);
         yield return ("commands", results.Median(result => result.Commands));
+        yield return ("scripts", results.Median(result => result.Scripts));
         var holds = results.SelectMany(result => result.Holds).ToArray();
         if (holds.Length > 0)
             yield return ("work ms", holds.Median(hold => Stopwatch.GetElapsedTime(hold.From, hold.Until).TotalMilliseconds));

@@ -11,20 +11,14 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
 {
     private readonly TcpProxy _proxy;
     private readonly NpgsqlDataSource _source;
-    private readonly ServiceProvider _plain, _fenced, _guarded;
+    private readonly ServiceProvider _plain, _fenced;
 
     private FencedRoundTrips(PostgresServer postgres)
     {
         _proxy = TcpProxy.Start(postgres.Port);
         _source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Port={_proxy.Port};Database=shop_{Guid.NewGuid():N}");
         _plain = CreateServices().BuildServiceProvider();
-        _fenced = CreateServices().AddFencing<ShopDb>().BuildServiceProvider();
-        _guarded = new ServiceCollection()
-            .AddLogging()
-            .AddInMemoryLocking()
-            .AddDbContext<ShopDb>(options => options.UseNpgsql(_source))
-            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)
-            .BuildServiceProvider();
+        _fenced = CreateServices().AddLogging().AddInMemoryLocking().AddFence<ShopDb>().BuildServiceProvider();
 
         IServiceCollection CreateServices() => new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source));
     }
@@ -54,18 +48,18 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         var sqlWithThreeLocks = await CountRoundTripsAsync(
             () => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, multiLease, TimeSpan.FromSeconds(30))));
         var explicitGuard = await CountRoundTripsAsync(() => BuyInTransactionAsync(_fenced, singleLease));
-        var fencedHandler = await CountRoundTripsAsync(() => BuyAsHandlerAsync(singleLease));
-        var applicationTransaction = await CountRoundTripsAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_guarded, lease: null)));
-        var withoutTransaction = await CompareAsync("the same, a query and a save without a transaction", new Buy(), BuyAsync);
-        var underThreeLocks = await CompareAsync("the same under three locks", new BuyThree(), BuyAsync);
-        var tenReads = await CompareAsync("the same, ten FromSql reads", new Buy(), ReadTenTimesAsync);
+        var fencedHandler = await CountRoundTripsAsync(() => SendAsync(new FencedBuy(), BuyAsync));
+        var applicationTransaction = await CountRoundTripsAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_fenced, lease: null)));
+        var withoutTransaction = await CompareAsync("EF Core, [Locked], no transaction", new Buy(), BuyAsync);
+        var underThreeLocks = await CompareAsync("EF Core, three locks, no transaction", new BuyThree(), BuyAsync);
+        var tenReads = await CompareAsync("EF Core, [Locked], ten FromSql reads", new Buy(), ReadTenTimesAsync);
         return
         [
             ("SqlFence", sqlWithOneLock, plainSql),
             ("SqlFence, three locks, idle limit", sqlWithThreeLocks, plainSql),
             ("EF Core, GuardAsync", explicitGuard, plainEfCore),
             ("EF Core, [Fenced]", fencedHandler, plainEfCore),
-            ("EF Core, GuardOwnTransactions", applicationTransaction, plainEfCore),
+            ("EF Core, [Locked], explicit transaction", applicationTransaction, plainEfCore),
             withoutTransaction,
             underThreeLocks,
             tenReads,
@@ -76,7 +70,6 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
     {
         await _plain.DisposeAsync();
         await _fenced.DisposeAsync();
-        await _guarded.DisposeAsync();
         await _source.DisposeAsync();
         await _proxy.DisposeAsync();
     }
@@ -109,18 +102,8 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await transaction.CommitAsync();
     });
 
-    // Runs the update in a fenced transaction, as the adapters do for a [Fenced] handler.
-    private Task BuyAsHandlerAsync(ILockLease lease) => InScopeAsync(_fenced, (scope, db) =>
-        ((IFencedWork)new FencedAttribute<ShopDb>()).RunAsync(scope, async transaction =>
-        {
-            await transaction.GuardAsync(lease);
-            await BuyAsync(db);
-            await transaction.CommitAsync();
-            return true;
-        }));
-
     private Task SendAsync(object message, Func<ShopDb, Task> handler) =>
-        InScopeAsync(_guarded, (scope, db) => scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => handler(db)));
+        InScopeAsync(_fenced, (scope, db) => scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => handler(db)));
 
     private async Task<(string Case, long Fenced, long Plain)> CompareAsync(string name, object message, Func<ShopDb, Task> handler)
     {
@@ -153,6 +136,10 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
 
     [Locked("product:2")]
     private sealed record Buy;
+
+    [Locked("product:2")]
+    [Fenced]
+    private sealed record FencedBuy;
 
     [Locked("product:3", "product:4", "product:5")]
     private sealed record BuyThree;

@@ -14,13 +14,11 @@ internal static class FreeLocks
     private const int TotalNames = 65_536;
 
     /// <summary>Runs the participants in alternating turns, and adds their rates to the measurement.</summary>
-    public static async Task<Measurement> CompareAsync(BenchmarkRun run, Measurement measurement, int workers, IReadOnlyList<IParticipant> participants)
+    public static async Task<Measurement> CompareAsync(
+        BenchmarkRun run, Measurement measurement, int workers, IReadOnlyList<IParticipant> participants, string[]? lockNames = null)
     {
-        var namesByWorker = Enumerable.Range(0, TotalNames)
-            .Select(i => $"order:{i}")
-            .Chunk(TotalNames / workers)
-            .Take(workers)
-            .ToArray();
+        lockNames ??= [.. Enumerable.Range(0, TotalNames).Select(i => $"order:{i}")];
+        var namesByWorker = lockNames.Chunk(lockNames.Length / workers).Take(workers).ToArray();
         var turnDuration = run.GetTurnDuration(seconds: 0.1, quickSeconds: 0.01);
         var results = await run.AlternateAsync(TurnsInRound, [.. participants.Select(CreateTurn)]);
         foreach (var (participant, turns) in participants.Zip(results))

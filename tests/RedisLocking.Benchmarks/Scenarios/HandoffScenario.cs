@@ -45,7 +45,7 @@ internal sealed class HandoffScenario : IScenario
         foreach (var (participant, results) in ParticipantSet.WithMutexes.Zip(rounds))
         {
             var handoffs = results.SelectMany(round => round.Handoffs).ToArray();
-            measurement.Add(participant, results.Select(round => round.Handoffs.Median()), ("longest", handoffs.Max()), ("hand-offs", handoffs.Length));
+            measurement.Add(participant, results.Select(round => round.Handoffs.Median()), ("longest", handoffs.Max()), ("handoffs", handoffs.Length));
         }
 
         return measurement.Add("idle PING", rounds[0].Select(round => round.RoundTrips.Median()));

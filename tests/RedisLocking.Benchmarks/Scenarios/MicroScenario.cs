@@ -20,10 +20,10 @@ internal sealed class MicroScenario : IScenario
     [
         ("failed acquire, held in the same process", "SemaphoreSlim", typeof(FailedAcquireBenchmarks)),
         ("acquire and release in memory", "SemaphoreSlim", typeof(InMemoryBenchmarks)),
-        ("a request to an endpoint without a lock", "a pipeline without UseLocking", typeof(UnlockedEndpointBenchmarks)),
-        ("a request to an endpoint under its lock in memory", "both without UseLocking", typeof(LockedEndpointBenchmarks)),
-        ("a request of MediatR under its lock in memory", "both without the behavior", typeof(LockedRequestBenchmarks)),
-        ("a request of MediatR without a lock", "a pipeline without the behavior", typeof(UnlockedRequestBenchmarks)),
+        ("endpoint without a lock", "no middleware", typeof(UnlockedEndpointBenchmarks)),
+        ("endpoint with an in-memory lock", "explicit lock, no middleware", typeof(LockedEndpointBenchmarks)),
+        ("MediatR request with an in-memory lock", "explicit lock, no behavior", typeof(LockedRequestBenchmarks)),
+        ("MediatR request without a lock", "no behavior", typeof(UnlockedRequestBenchmarks)),
     ];
 
     public string Name => "micro";

@@ -41,7 +41,7 @@ internal sealed class OptimisticScenario : IScenario
         var uncontended = await run.AlternateAsync(
             CreateTurn(worker => IncrementAsync(store, $"own:{worker}")),
             CreateTurn(async worker => await watchedCounters[worker].TryIncrementAsync()));
-        yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", uncontended);
+        yield return Compare("separate entries", "additions/s", "store transactions", "WATCH, MULTI, EXEC", uncontended);
 
         var shared = await run.AlternateAsync(
             CreateTurn(_ => IncrementAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")),
@@ -49,8 +49,8 @@ internal sealed class OptimisticScenario : IScenario
         yield return Compare(
             $"{SharedKeys} entries",
             "additions/s",
-            "transactions of the store",
-            "client's transactions with conditions",
+            "store transactions",
+            "conditional transactions",
             shared,
             ("share of late attempts", (double)conflicts / attempts));
 

@@ -5,7 +5,7 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Measures acquiring and releasing free locks on one connection: mutexes, permits and read locks, and then mutexes with network latency.</summary>
+/// <summary>Measures acquiring and releasing locks without waiting: free locks, locks that have another holder, and mutexes over a network.</summary>
 internal sealed class PairScenario : IScenario
 {
     private static readonly int[] DefaultWorkers = [1, 64];
@@ -14,7 +14,7 @@ internal sealed class PairScenario : IScenario
 
     public string Summary => "acquire and release free locks";
 
-    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(130);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(160);
 
     public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
         run.Network is null ? RunLocalAsync(run) : RunLocalAsync(run).Concat(RunWithLatencyAsync(run, run.Network));
@@ -41,6 +41,36 @@ internal sealed class PairScenario : IScenario
             await foreach (var measurement in CompareAsync(run, title, participants))
                 yield return measurement;
         }
+
+        var permits = RunWithOtherHolderAsync(run, set, "permit", LockKind.Permit);
+        var readers = RunWithOtherHolderAsync(run, set, "reader", LockKind.Read);
+        await foreach (var measurement in permits.Concat(readers))
+            yield return measurement;
+    }
+
+    private async IAsyncEnumerable<Measurement> RunWithOtherHolderAsync(BenchmarkRun run, ParticipantSet set, string title, LockKind kind)
+    {
+        var maxWorkers = (run.Options.Workers ?? DefaultWorkers).Max();
+        string[] names = [.. Enumerable.Range(0, maxWorkers).Select(index => $"shared-{title}:{index}")];
+        var peer = set.Get(DistributedLockParticipant.Title, kind);
+        var otherProvider = set.Get(RedisLockingParticipant.DirectTitle, kind);
+        List<IAsyncDisposable> holders = [];
+        try
+        {
+            foreach (var name in names)
+            {
+                holders.Add(await otherProvider.AcquireAsync(name, run.Stop));
+                holders.Add(await peer.AcquireAsync(name, run.Stop));
+            }
+
+            await foreach (var measurement in CompareAsync(run, $"{title}, another holder", [set.Get(RedisLockingParticipant.Title, kind), peer], names))
+                yield return measurement;
+        }
+        finally
+        {
+            foreach (var holder in holders)
+                await holder.DisposeAsync();
+        }
     }
 
     private async IAsyncEnumerable<Measurement> RunWithLatencyAsync(BenchmarkRun run, LatencyProxy network)
@@ -59,14 +89,14 @@ internal sealed class PairScenario : IScenario
             yield return measurement;
     }
 
-    private async IAsyncEnumerable<Measurement> CompareAsync(BenchmarkRun run, string titlePrefix, IParticipant[] participants)
+    private async IAsyncEnumerable<Measurement> CompareAsync(BenchmarkRun run, string titlePrefix, IParticipant[] participants, string[]? names = null)
     {
         foreach (var workers in run.Options.Workers ?? DefaultWorkers)
         {
             var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
             var title = $"{titlePrefix}, {concurrency}";
             if (run.Options.IncludesCase(title))
-                yield return await FreeLocks.CompareAsync(run, new Measurement(Name, title, "pairs/s"), workers, participants);
+                yield return await FreeLocks.CompareAsync(run, new Measurement(Name, title, "pairs/s"), workers, participants, names);
         }
     }
 }

@@ -30,8 +30,7 @@ internal sealed class RequestScenario : IScenario
     private async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run, string server, string titlePrefix)
     {
         await using var redis = await RedisClient.OpenAsync(server);
-        await using var locks = redis.CreateProvider(run.KeyPrefix);
-        await using var app = await RequestApp.StartAsync(locks, redis, run.KeyPrefix);
+        await using var app = await RequestApp.StartAsync(redis, run.KeyPrefix);
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
         foreach (var (title, workers) in GetCases(run, titlePrefix))

@@ -11,7 +11,6 @@ internal sealed class Worker : IAsyncDisposable
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    private readonly CountingTime _time = new();
     private readonly WatchWork _watch = new();
     private RedisClient? _redis;
     private ILockProvider? _locks;
@@ -35,7 +34,7 @@ internal sealed class Worker : IAsyncDisposable
         HeapGrowthRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
         FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
         ServeWaitersRequest => _idle!.ServeAsync(cancellationToken),
-        HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, cancellationToken),
+        HoldRequest hold => HoldAsync(hold, cancellationToken),
         WatchStoreRequest watch => Task.FromResult(_watch.Start(Redis, watch, cancellationToken)),
         WatchEtcdRequest watch => _watch.StartAsync(watch, cancellationToken),
         NextChangeRequest => _watch.NextAsync(cancellationToken),
@@ -68,9 +67,17 @@ internal sealed class Worker : IAsyncDisposable
         _keyPrefix = request.KeyPrefix;
         _redis = await RedisClient.OpenAsync(request.Endpoint);
         _raw = await RawLock.LoadAsync(_redis);
-        _locks = request.Quorum is { } servers ? FiveServers.CreateProvider(servers) : _redis.CreateProvider(request.KeyPrefix, _time);
+        _locks = request.Quorum is { } servers ? FiveServers.CreateProvider(servers) : _redis.CreateProvider(request.KeyPrefix);
         _participants = await ParticipantSet.OpenAsync(_redis, _locks, request.KeyPrefix);
         return new DoneReply();
+    }
+
+    // Only this request counts timers, because a provider with an injected clock doesn't use its timer thread.
+    private async Task<WorkerReply> HoldAsync(HoldRequest request, CancellationToken cancellationToken)
+    {
+        var time = new CountingTime();
+        await using var locks = Redis.CreateDirectProvider(_keyPrefix, time);
+        return await new HoldWork(Redis, locks, _raw!, _keyPrefix, time).RunAsync(request, cancellationToken);
     }
 
     private Task<WorkerReply> StartWaitersAsync(StartWaitersRequest request, CancellationToken cancellationToken)

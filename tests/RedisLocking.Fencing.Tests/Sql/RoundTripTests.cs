@@ -22,7 +22,7 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
             1, // SqlFence
             1, // SqlFence with three locks and an idle limit
             1, // GuardAsync in EF Core
-            2, // [Fenced]
+            4, // [Fenced]
             2, // GuardOwnTransactions with an application-managed transaction
             2, // A query and a save without a transaction
             2, // The same under three locks
