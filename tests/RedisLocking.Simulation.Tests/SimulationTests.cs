@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Simulation.Tests;
 
@@ -65,13 +65,13 @@ public sealed class SimulationTests
 
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {
-        var startInfo = new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
+        var command = new Command("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { Timeout = Timeout.InfiniteTimeSpan };
 
         // The test runner turns off optimizations that an application has. The seeds run long enough to test the optimized code.
-        startInfo.Environment.Remove("DOTNET_TieredPGO");
-        startInfo.Environment.Remove("DOTNET_TC_CallCountThreshold");
+        command.Environment["DOTNET_TieredPGO"] = null;
+        command.Environment["DOTNET_TC_CallCountThreshold"] = null;
 
-        using var process = Process.Start(startInfo)!;
-        return await process.StandardOutput.ReadToEndAsync();
+        var result = await command.RunAsync();
+        return result.ExitCode == 0 ? result.Output : result.Output + result.Errors;
     }
 }

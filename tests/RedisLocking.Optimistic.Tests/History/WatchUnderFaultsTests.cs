@@ -110,30 +110,23 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         finally
         {
             foreach (var writer in writers)
-                await KillAsync(writer);
+                await writer.DisposeAsync();
         }
 
         async Task RestartWriterAsync(int index)
         {
             kills++;
-            await KillAsync(writers[index]);
+            await writers[index].DisposeAsync();
             writers[index] = StartWriter();
         }
 
-        Process StartWriter()
+        ServerProcess StartWriter()
         {
             var seedArgument = seed.ToString(CultureInfo.InvariantCulture);
             seed++;
             string[] arguments = [typeof(StoreWriter).Assembly.Location, "write", redis.SentinelConnectionString, seedArgument];
-            return Process.Start(new ProcessStartInfo("dotnet", arguments))!;
+            return ServerProcess.Start(new Command("dotnet", arguments));
         }
-    }
-
-    private static async Task KillAsync(Process writer)
-    {
-        writer.Kill();
-        await writer.WaitForExitAsync();
-        writer.Dispose();
     }
 
     // Collects changes until EndKey is written. When a loss is reported, discards the last change and resumes from the previous one.

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using RedisLocking.TestSupport;
 
@@ -38,19 +37,11 @@ public sealed class SequenceProcessTests
             typeof(SequenceWorker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture),
             blockSize.ToString(CultureInfo.InvariantCulture),
         ];
-        using var process = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
-        try
-        {
-            var numbers = await ReadNumbersAsync(process.StandardOutput);
-            await process.WaitForExitAsync().WaitAsync(ProcessTimeout);
-            process.ExitCode.ShouldBe(0);
-            return numbers;
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill();
-        }
+        await using var process = ServerProcess.StartInteractive(new Command("dotnet", command));
+        var numbers = await ReadNumbersAsync(process.StandardOutput);
+        await process.WaitForExitAsync();
+        process.ExitCode.ShouldBe(0);
+        return numbers;
     }
 
     // Each line is an inclusive range. For example, "4 6" represents the numbers 4, 5 and 6.

@@ -1,38 +1,29 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>Runs the README's program in a child process.</summary>
-internal sealed partial class ShopProcess : IAsyncDisposable
+internal sealed class ShopProcess : IAsyncDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-shop-");
-    private readonly HttpClient _http = new();
     private readonly ServerProcess _process;
+    private readonly HttpClient _http;
 
-    private ShopProcess(string assembly, string redis) =>
-        _process = ServerProcess.Start(_folder.FullName, "dotnet", assembly, "--urls", "http://127.0.0.1:0", "--ConnectionStrings:Redis", redis);
+    private ShopProcess(ServerProcess process, Uri address)
+    {
+        _process = process;
+        _http = new HttpClient { BaseAddress = address };
+    }
 
     /// <summary>Starts the program on a free port and waits until it's listening.</summary>
     public static async Task<ShopProcess> StartAsync(string assembly, string redis)
     {
-        var shop = new ShopProcess(assembly, redis);
-        try
+        var command = new Command("dotnet", assembly, "--urls", "http://127.0.0.1:0", "--ConnectionStrings:Redis", redis)
         {
-            await Eventually.BecomesTrueAsync(
-                () => shop._process.HasExited || ListeningOn().IsMatch(shop._process.Log),
-                "the application is listening or has exited");
-            var listening = ListeningOn().Match(shop._process.Log);
-            listening.Success.ShouldBeTrue(shop._process.Log);
-            shop._http.BaseAddress = new Uri(listening.Groups["address"].Value);
-            return shop;
-        }
-        catch
-        {
-            await shop.DisposeAsync();
-            throw;
-        }
+            WorkingDirectory = Path.GetDirectoryName(assembly),
+        };
+        var (process, address) = await ServerProcess.StartWebAppAsync(command);
+        return new ShopProcess(process, address);
     }
 
     /// <summary>Waits until the program accepts a payment. It returns 503 until it's connected. The concurrent request warms up the 409 response.</summary>
@@ -47,13 +38,9 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         return response.StatusCode;
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _http.Dispose();
-        await _process.DisposeAsync();
-        _folder.Delete(recursive: true);
+        return _process.DisposeAsync();
     }
-
-    [GeneratedRegex(@"Now listening on: (?<address>http://\S+)\s", RegexOptions.ExplicitCapture)]
-    private static partial Regex ListeningOn();
 }

@@ -60,7 +60,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         await ShouldHaveAcquiredAndReleasedAsync(service, run);
     }
 
-    private static async Task ShouldHaveAcquiredAndReleasedAsync(TestService service, ProgramResult run)
+    private static async Task ShouldHaveAcquiredAndReleasedAsync(TestService service, CommandResult run)
     {
         run.ShouldSucceed();
         var events = (await service.Http.GetAsync($"/v1/history/{Name}")).Json.GetProperty("events").EnumerateArray().ToList();

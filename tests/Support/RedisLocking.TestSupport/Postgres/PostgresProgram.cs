@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace RedisLocking.TestSupport;
@@ -21,22 +20,8 @@ internal static class PostgresProgram
     /// <summary>Runs a program and waits for it to exit.</summary>
     public static async Task RunAsync(string directory, IReadOnlyList<string> command, TimeSpan timeout)
     {
-        var start = new ProcessStartInfo(command[0], command.Skip(1))
-        {
-            WorkingDirectory = directory,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        var errors = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync().WaitAsync(timeout);
-        if (process.ExitCode != 0)
-        {
-            var log = await output;
-            log += await errors;
-            throw new InvalidOperationException($"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{log}");
-        }
+        var result = await new Command(command[0], command.Skip(1)) { WorkingDirectory = directory, Timeout = timeout }.RunAsync();
+        result.ShouldSucceed();
     }
 
     /// <summary>Makes the user that runs the programs the owner of a directory.</summary>

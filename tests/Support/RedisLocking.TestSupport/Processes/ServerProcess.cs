@@ -1,53 +1,121 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>Runs a server as a child process that can't outlive this process.</summary>
-internal sealed class ServerProcess : IRunningServer
+/// <summary>Runs a server or a worker as a child process that can't outlive this process. Requires <c>/bin/sh</c>.</summary>
+public sealed partial class ServerProcess : IRunningServer
 {
     // The server replaces the shell, so the child's PID is the server's PID. A watchdog reads a pipe that only this process holds open. A line
     // indicates a normal shutdown, and end of file indicates that this process died. (The parent-death signal isn't suitable, because it's tied to
     // the thread that started the child, and thread pool threads can exit.) The watchdog isn't a child of the server, because PostgreSQL treats the
     // exit of an unknown child as a crash. It ignores SIGHUP, which the kernel sends to an orphaned process group that contains a stopped process.
-    private const string Launcher =
+    private const string LoggingLauncher =
         """log="$1"; shift; exec 3<&0 </dev/null >"$log" 2>&1; ((trap '' HUP; read -r _ <&3 || kill -KILL $$) &); exec "$@" 3<&-""";
 
-    private readonly Process _process;
-    private readonly string _logFile;
+    // An interactive program uses standard input itself, so its watchdog instead checks once per second whether this process is still running.
+    private const string InteractiveLauncher =
+        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
+            + """</dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    private ServerProcess(Process process, string logFile)
+    private readonly Process _process;
+    private readonly string? _logFile;
+    private readonly bool _ownsLogFile;
+
+    private ServerProcess(Command command, string logFile, bool ownsLogFile)
     {
-        _process = process;
+        _process = command.Start(redirectInput: true, launcher: ["/bin/sh", "-c", LoggingLauncher, "sh", logFile]);
         _logFile = logFile;
+        _ownsLogFile = ownsLogFile;
     }
 
+    private ServerProcess(Process interactiveProcess) => _process = interactiveProcess;
+
+    /// <inheritdoc/>
     public int Id => _process.Id;
 
+    /// <inheritdoc/>
     public bool HasExited => _process.HasExited;
 
+    /// <summary>Gets the exit code of a process that has exited.</summary>
+    public int ExitCode => _process.ExitCode;
+
+    /// <summary>Gets the standard output and standard error so far. An interactive process has no log.</summary>
     public string Log => File.Exists(_logFile) ? File.ReadAllText(_logFile) : "";
+
+    /// <summary>Gets the standard input of an interactive process.</summary>
+    public StreamWriter StandardInput => IsInteractive ? _process.StandardInput : throw new InvalidOperationException("The process is not interactive.");
+
+    /// <summary>Gets the standard output of an interactive process.</summary>
+    public StreamReader StandardOutput => _process.StandardOutput;
+
+    /// <summary>Gets the standard error of an interactive process, if it's redirected.</summary>
+    public StreamReader StandardError => _process.StandardError;
+
+    private bool IsInteractive => _logFile is null;
 
     /// <summary>Runs a command in a directory and writes its log there. The command must be the server process itself, not its parent.</summary>
     public static ServerProcess Start(string directory, params IEnumerable<string> command)
     {
-        RunningTest.RequireTier(TestTier.System, "starts a program");
+        RequireSystemTier();
         return StartRedis(directory, command);
     }
 
-    /// <summary>Starts redis-server like <see cref="Start"/>, but doesn't require the System tier.</summary>
+    /// <summary>Runs a command and writes its log to a temporary file, which is deleted on disposal.</summary>
+    public static ServerProcess Start(Command command)
+    {
+        RequireSystemTier();
+        return new ServerProcess(command, Path.GetTempFileName(), ownsLogFile: true);
+    }
+
+    /// <summary>Starts redis-server like <see cref="Start(string, IEnumerable{string})"/>, but doesn't require the System tier.</summary>
     public static ServerProcess StartRedis(string directory, IEnumerable<string> command)
     {
         var logFile = Path.Combine(directory, "server.log");
         File.Delete(logFile);
-        string[] arguments = ["-c", Launcher, "sh", logFile, .. command];
-        var start = new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardInput = true, WorkingDirectory = directory };
-        return new ServerProcess(Process.Start(start)!, logFile);
+        string[] words = [.. command];
+        return new ServerProcess(new Command(words[0], words[1..]) { WorkingDirectory = directory }, logFile, ownsLogFile: false);
+    }
+
+    /// <summary>Runs a command that the test controls through its standard streams. The program blocks if the test doesn't read its output.</summary>
+    public static ServerProcess StartInteractive(Command command, bool redirectErrors = false)
+    {
+        RequireSystemTier();
+        string[] launcher = ["/bin/sh", "-c", InteractiveLauncher, "sh", $"{Environment.ProcessId}"];
+        return new ServerProcess(command.Start(redirectInput: true, redirectOutput: true, redirectErrors, launcher));
+    }
+
+    /// <summary>Starts an ASP.NET Core application, and waits until it logs the address that it's listening on.</summary>
+    /// <param name="command">The command that starts the application.</param>
+    /// <param name="addressFilter">Selects one of multiple addresses. By default, the first address is returned.</param>
+    /// <exception cref="InvalidOperationException">The application exited. The message contains its log.</exception>
+    public static async Task<(ServerProcess Process, Uri Address)> StartWebAppAsync(Command command, Func<Uri, bool>? addressFilter = null)
+    {
+        var server = Start(command);
+        try
+        {
+            await Eventually.BecomesTrueAsync(() => server.HasExited || FindAddress() is not null, $"'{command}' is listening", TestTimeouts.LongOperation);
+            var address = FindAddress() ?? throw new InvalidOperationException($"'{command}' exited with code {server.ExitCode}:\n{server.Log}");
+            return (server, address);
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+
+        Uri? FindAddress() => ListeningOn().Matches(server.Log)
+            .Select(match => new Uri(match.Groups["address"].Value))
+            .FirstOrDefault(address => addressFilter is null || addressFilter(address));
     }
 
     /// <summary>Simulates a crash by sending SIGKILL.</summary>
+    public void Kill() => _process.Kill();
+
+    /// <summary>Sends SIGKILL, and waits for the process to exit.</summary>
     public Task KillAsync()
     {
-        _process.Kill();
+        Kill();
         return WaitForExitAsync();
     }
 
@@ -59,19 +127,28 @@ internal sealed class ServerProcess : IRunningServer
         return WaitForExitAsync();
     }
 
+    /// <inheritdoc/>
     public void Pause() => ProcessSignals.Pause(GetRunningProcessId());
 
+    /// <inheritdoc/>
     public void Resume() => ProcessSignals.Resume(GetRunningProcessId());
 
+    /// <summary>Kills the process if it's still running.</summary>
     public async ValueTask DisposeAsync()
     {
         await KillAsync();
         _process.Dispose();
+        if (_ownsLogFile)
+            File.Delete(_logFile!);
     }
 
-    private async Task WaitForExitAsync()
+    /// <summary>Waits for the process to exit. The default timeout is <see cref="TestTimeouts.LongOperation"/>.</summary>
+    public async Task WaitForExitAsync(TimeSpan? timeout = null)
     {
-        await _process.WaitForExitAsync().WaitAsync(TestTimeouts.LongOperation);
+        await _process.WaitForExitAsync().WaitAsync(timeout ?? TestTimeouts.LongOperation);
+        if (IsInteractive)
+            return;
+
         try
         {
             await _process.StandardInput.WriteLineAsync();
@@ -81,6 +158,12 @@ internal sealed class ServerProcess : IRunningServer
             // The watchdog was already killed, so it doesn't need to be notified.
         }
     }
+
+    private static void RequireSystemTier() => RunningTest.RequireTier(TestTier.System, "starts a program");
+
+    // The address is followed by a line break, or by a quote in a JSON log. Without either, the port might be only partly written.
+    [GeneratedRegex("""Now listening on: (?<address>http://[^\s"]+)[\s"]""", RegexOptions.ExplicitCapture)]
+    private static partial Regex ListeningOn();
 
     private int GetRunningProcessId()
     {

@@ -15,8 +15,8 @@ internal sealed class RunningGarnetServer(int port, string error) : IRunningServ
     private static readonly string HostAssemblyPath =
         typeof(RunningGarnetServer).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == "TestGarnet").Value!;
 
-    private static readonly Lazy<Process> Host =
-        new(() => Process.Start(new ProcessStartInfo("dotnet", [HostAssemblyPath]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+    // The watchdog of ServerProcess needs programs that are missing on Windows, and on a machine that has only the SDK.
+    private static readonly Lazy<Process> Host = new(() => new Command("dotnet", HostAssemblyPath).Start(redirectInput: true, redirectOutput: true));
 
     private static readonly SemaphoreSlim Gate = new(1);
 

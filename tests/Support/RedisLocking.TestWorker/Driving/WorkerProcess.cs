@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Reflection;
 using RedisLocking.TestSupport;
 
@@ -8,12 +6,6 @@ namespace RedisLocking.TestWorker;
 /// <summary>Runs RedisLocking.TestWorker in a child process that a test can pause and kill. The child can't outlive this process.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    // The worker exits when its standard input is closed, but not while it's paused. A watchdog therefore checks once per second whether this process
-    // is still running. The watchdog ignores SIGHUP, which the kernel sends to an orphaned process group that contains a stopped process. The worker
-    // replaces the shell, so the child's PID is the worker's PID.
-    private const string Launcher =
-        """test="$1"; shift; (trap '' HUP; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
-
     private static readonly string DefaultPath = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(attribute => attribute.Key == "TestWorker").Value!;
 
@@ -22,9 +14,9 @@ internal sealed class WorkerProcess : IAsyncDisposable
     // The worker uses the same StackExchange.Redis version as the tests. See LeastClient.targets.
     private static readonly string WorkerPath = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? MinClientPath : DefaultPath;
 
-    private readonly Process _process;
+    private readonly ServerProcess _process;
 
-    private WorkerProcess(Process process) => _process = process;
+    private WorkerProcess(ServerProcess process) => _process = process;
 
     /// <summary>Starts a worker for the server and waits until it's ready.</summary>
     public static Task<WorkerProcess> StartAsync(RedisServer server, params IEnumerable<string> arguments) =>
@@ -40,13 +32,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     private static async Task<WorkerProcess> LaunchAsync(string workerPath, string connectionString, IEnumerable<string> arguments)
     {
-        RunningTest.RequireTier(TestTier.System, "starts a program");
-        string[] command =
-        [
-            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", workerPath, connectionString, .. arguments,
-        ];
-        var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        var worker = new WorkerProcess(Process.Start(start)!);
+        var command = new Command("dotnet", [workerPath, connectionString, .. arguments]);
+        var worker = new WorkerProcess(ServerProcess.StartInteractive(command));
         (await worker.NextLineAsync()).ShouldBe("ready");
         return worker;
     }
@@ -67,20 +54,11 @@ internal sealed class WorkerProcess : IAsyncDisposable
         await _process.StandardInput.FlushAsync();
     }
 
-    public void Pause() => ProcessSignals.Pause(_process.Id);
+    public void Pause() => _process.Pause();
 
-    public void Resume() => ProcessSignals.Resume(_process.Id);
+    public void Resume() => _process.Resume();
 
-    public async Task KillAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync().WithTestTimeout();
-    }
+    public Task KillAsync() => _process.KillAsync();
 
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-            await KillAsync();
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

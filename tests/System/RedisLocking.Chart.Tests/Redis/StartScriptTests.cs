@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using RedisLocking.Chart.Tests.Rendering;
 using RedisLocking.Chart.Tests.Tools;
@@ -22,30 +21,22 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
     {
         var chart = await tools.RenderAsync();
         var container = chart.GetPod("StatefulSet", "locks-redis-locking-redis").Containers.Single();
-        using var redis = await StartAsync(chart, container, password);
-        try
-        {
-            await Eventually.BecomesTrueAsync(() => IsReadyAsync(container, password), "the readiness probe succeeds");
+        await using var redis = await StartAsync(chart, container, password);
+        await Eventually.BecomesTrueAsync(() => IsReadyAsync(container, password), "the readiness probe succeeds");
 
-            (await IsReadyAsync(container, "another")).ShouldBeFalse();
-            (await RunCliAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");
-            (await RunCliAsync(password, "CONFIG", "GET", "appendfsync")).ShouldBe("appendfsync\neverysec\n");
-            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe($"maxmemory\n{192 * 1024 * 1024}\n");
-            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory-policy")).ShouldBe("maxmemory-policy\nnoeviction\n");
-            var procDirectory = $"/proc/{redis.Id.ToString(CultureInfo.InvariantCulture)}";
-            (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldStartWith("redis-server");
-            (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldNotContain(password);
-            (await File.ReadAllTextAsync($"{procDirectory}/environ")).ShouldNotContain("REDISCLI_AUTH");
-        }
-        finally
-        {
-            redis.Kill();
-            await redis.WaitForExitAsync().WithTestTimeout();
-        }
+        (await IsReadyAsync(container, "another")).ShouldBeFalse();
+        (await RunCliAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");
+        (await RunCliAsync(password, "CONFIG", "GET", "appendfsync")).ShouldBe("appendfsync\neverysec\n");
+        (await RunCliAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe($"maxmemory\n{192 * 1024 * 1024}\n");
+        (await RunCliAsync(password, "CONFIG", "GET", "maxmemory-policy")).ShouldBe("maxmemory-policy\nnoeviction\n");
+        var procDirectory = $"/proc/{redis.Id.ToString(CultureInfo.InvariantCulture)}";
+        (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldStartWith("redis-server");
+        (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldNotContain(password);
+        (await File.ReadAllTextAsync($"{procDirectory}/environ")).ShouldNotContain("REDISCLI_AUTH");
     }
 
     /// <summary>Starts the rendered command, with a temporary directory in place of the container's paths and a Unix socket in place of its port.</summary>
-    private async Task<Process> StartAsync(RenderedChart chart, Container container, string password)
+    private async Task<ServerProcess> StartAsync(RenderedChart chart, Container container, string password)
     {
         foreach (var (name, text) in chart.Get("ConfigMap", "locks-redis-locking-redis").Data)
         {
@@ -57,10 +48,10 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
             await File.WriteAllTextAsync(Path.Combine(_folder, name), localText);
         }
         var command = container.Json["command"].Items().Select(part => part.ToString().Replace("/etc/redis/", $"{_folder}/")).ToList();
-        var start = new ProcessStartInfo(Path.Combine(tools.Image.Folder, command[0]), command[1..]) { RedirectStandardOutput = true };
+        var start = new Command(Path.Combine(tools.Image.Folder, command[0]), command[1..]);
         start.Environment["PATH"] = tools.Image.Folder;
         start.Environment[GetPasswordVariable(container)] = password;
-        return Process.Start(start)!;
+        return ServerProcess.Start(start);
     }
 
     private async Task<bool> IsReadyAsync(Container container, string password)

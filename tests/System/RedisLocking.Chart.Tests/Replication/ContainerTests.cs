@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Replication;
 

@@ -1,4 +1,5 @@
 using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Tools;
 

@@ -1,3 +1,5 @@
+using RedisLocking.TestSupport;
+
 namespace RedisLocking.Chart.Tests.Tools;
 
 /// <summary>Provides only the programs that the Alpine images of Redis and curl contain, so that the chart's scripts and probes can't use others.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RedisLocking.Chart.Tests.Rendering;
@@ -9,16 +8,12 @@ namespace RedisLocking.Chart.Tests.Tools;
 /// <summary>Runs validate.mjs, which validates objects against the Kubernetes schemas. All tests share one process.</summary>
 internal sealed class SchemaValidator : IAsyncDisposable
 {
-    private readonly Process _process;
+    private readonly ServerProcess _process;
     private readonly SemaphoreSlim _gate = new(1);
 
-    private SchemaValidator(Process process) => _process = process;
+    private SchemaValidator(ServerProcess process) => _process = process;
 
-    public static SchemaValidator Start(string tools)
-    {
-        var start = new ProcessStartInfo("node", [Path.Combine(tools, "validate.mjs")]) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        return new SchemaValidator(Process.Start(start)!);
-    }
+    public static SchemaValidator Start(string tools) => new(ServerProcess.StartInteractive(new Command("node", Path.Combine(tools, "validate.mjs"))));
 
     public async Task<RenderedChart> ReadAsync(string manifest)
     {
@@ -42,12 +37,9 @@ internal sealed class SchemaValidator : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the validator's standard input, which makes it exit.</summary>
     public async ValueTask DisposeAsync()
     {
-        _process.StandardInput.Close();
-        await _process.WaitForExitAsync().WithTestTimeout();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _gate.Dispose();
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.TestSupport;
 
@@ -42,8 +41,7 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
         var script = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
         var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
         var command = $"{script}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _redislock; printf '%s\\n' \"${{COMPREPLY[@]}}\"";
-        using var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", command]) { RedirectStandardOutput = true })!;
-        var output = await bash.StandardOutput.ReadToEndAsync().WithTestTimeout();
-        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var result = await Command.RunAsync("bash", ["--norc", "-c", command]);
+        return result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

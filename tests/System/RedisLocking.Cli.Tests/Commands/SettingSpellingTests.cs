@@ -104,7 +104,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
     // Parses in this process, because starting the tool for each row would take too long.
     private ParseResult Parse(Option[] options, string flag, string value)
     {
-        var command = new Command("run");
+        var command = new System.CommandLine.Command("run");
         foreach (var option in options)
             command.Add(option);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.Server.Tests.Hosting;
@@ -76,15 +75,10 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     private async Task<string> RunInTerminalAsync(string input, params string[] arguments)
     {
         var command = "stty cols 120 rows 40; " + string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
-        var start = new ProcessStartInfo("script", ["-qec", command, "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        start.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
-        start.Environment["REDISLOCK_TIMEOUT"] = "30s";
-        start.Environment["TERM"] = "xterm";
-        using var script = Process.Start(start)!;
-        await script.StandardInput.WriteAsync(input);
-        await script.StandardInput.FlushAsync();
-        var output = await script.StandardOutput.ReadToEndAsync().WithTestTimeout();
-        await script.WaitForExitAsync().WithTestTimeout();
-        return output;
+        var script = new Command("script", "-qec", command, "/dev/null") { Input = input, Timeout = TimeSpan.FromMinutes(1) };
+        script.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
+        script.Environment["REDISLOCK_TIMEOUT"] = "30s";
+        script.Environment["TERM"] = "xterm";
+        return (await script.RunAsync()).Output;
     }
 }

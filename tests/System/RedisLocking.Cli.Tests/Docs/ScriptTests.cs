@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Docs;
@@ -12,8 +11,7 @@ public sealed class ScriptTests
         const string FailingTool = """redislock() { [ "$1" != acquire ] || return 75; }""";
         var section = Document.GetSection(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
 
-        using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.GetCodeBlocks(section, "sh").First()}"]);
-        await bash.WaitForExitAsync().WithTestTimeout();
+        var bash = await Command.RunAsync("bash", ["--norc", "-c", $"{FailingTool}\n{Document.GetCodeBlocks(section, "sh").First()}"]);
 
         bash.ExitCode.ShouldBe(ExitStatus.Conflict);
     }

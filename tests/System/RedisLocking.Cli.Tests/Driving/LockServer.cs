@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Reflection;
 using RedisLocking.TestSupport;
 
@@ -8,18 +6,13 @@ namespace RedisLocking.Cli.Tests.Driving;
 /// <summary>Runs RedisLocking.Server as a child process that can't outlive the test process.</summary>
 internal sealed class LockServer : IAsyncDisposable
 {
-    // The service replaces the shell. A watchdog checks once per second whether the test process is still running, and otherwise kills the service.
-    private const string Launcher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
-            + """</dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
-
     private static readonly string ServerAssembly = typeof(LockServer).Assembly
         .GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(metadata => metadata.Key == "Server").Value!;
 
-    private readonly Process _process;
+    private readonly ServerProcess _process;
 
-    private LockServer(Process process, string address)
+    private LockServer(ServerProcess process, string address)
     {
         _process = process;
         Address = address;
@@ -33,9 +26,9 @@ internal sealed class LockServer : IAsyncDisposable
     /// <inheritdoc cref="StartAsync"/>
     public static async Task<LockServer> StartAtAsync(string address, params IEnumerable<string> settings)
     {
-        string[] command =
+        string[] arguments =
         [
-            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), ServerAssembly,
+            ServerAssembly,
             "--environment",
             "Development",
             "--urls",
@@ -43,9 +36,8 @@ internal sealed class LockServer : IAsyncDisposable
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
             .. settings.Select(setting => $"--{setting}"),
         ];
-        var process = Process.Start(new ProcessStartInfo("/bin/sh", command) { RedirectStandardOutput = true })!;
-        var listenAddress = await ReadAddressAsync(process.StandardOutput);
-        var server = new LockServer(process, listenAddress);
+        var (process, listenAddress) = await ServerProcess.StartWebAppAsync(new Command("dotnet", arguments));
+        var server = new LockServer(process, listenAddress.OriginalString);
         using var http = new HttpClient();
         await Eventually.BecomesTrueAsync(() => server.IsReadyAsync(http), "the lock service was ready", TimeSpan.FromMinutes(2));
         return server;
@@ -68,34 +60,9 @@ internal sealed class LockServer : IAsyncDisposable
         await _process.WaitForExitAsync().WithTestTimeout();
     }
 
-    public async Task KillAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync().WithTestTimeout();
-    }
+    public Task KillAsync() => _process.KillAsync();
 
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-            await KillAsync();
-        _process.Dispose();
-    }
-
-    /// <summary>Reads the listen address from the output, and then discards the remaining output so that the pipe doesn't fill up.</summary>
-    private static async Task<string> ReadAddressAsync(StreamReader output)
-    {
-        const string listening = "Now listening on: ";
-        while (await output.ReadLineAsync().WithTestTimeout() is { } line)
-        {
-            var start = line.IndexOf(listening, StringComparison.Ordinal);
-            if (start >= 0)
-            {
-                _ = output.BaseStream.CopyToAsync(Stream.Null);
-                return line[(start + listening.Length)..].Trim();
-            }
-        }
-        throw new InvalidOperationException("The lock service exited during startup.");
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private async Task<bool> IsReadyAsync(HttpClient http)
     {

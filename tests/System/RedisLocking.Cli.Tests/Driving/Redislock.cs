@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -10,11 +8,6 @@ namespace RedisLocking.Cli.Tests.Driving;
 /// <summary>Runs redislock as a child process that can't outlive the test process.</summary>
 internal sealed partial class Redislock : IAsyncDisposable
 {
-    // redislock replaces the shell, so it keeps the shell's process ID. A watchdog checks once per second whether the test process is still running.
-    private const string Launcher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
-            + """</dev/null >/dev/null 2>&1 & exec "$@" """;
-
     // Linux signal numbers.
     public const int SigHup = 1;
     public const int SigInt = 2;
@@ -27,17 +20,17 @@ internal sealed partial class Redislock : IAsyncDisposable
     /// <summary>
     /// Runs a program as PID 1 of a new namespace, as in a container. This requires root. The namespace is destroyed when the launcher exits.
     /// </summary>
-    private const string PidNamespaceCommand = "unshare --pid --fork --mount-proc --kill-child";
+    private static readonly string[] PidNamespaceCommand = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
 
     /// <summary>The command that starts redislock: the .NET tool, or the file in <c>REDISLOCK_UNDER_TEST</c>.</summary>
     public static readonly IReadOnlyList<string> Command = GetCommand();
 
-    private readonly Process _process;
+    private readonly ServerProcess _process;
     private readonly Task<string> _readingError;
     private readonly StringBuilder _consumedOutput = new();
     private readonly StringBuilder _errorText = new();
 
-    private Redislock(Process process)
+    private Redislock(ServerProcess process)
     {
         _process = process;
         _readingError = ReadErrorAsync();
@@ -55,28 +48,24 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     /// <summary>Starts redislock as PID 1. <see cref="Id"/> identifies its parent outside the namespace.</summary>
     public static Redislock StartAsPid1(RedisServer server, params IEnumerable<string> arguments) =>
-        StartCore(
-            Launcher.Replace("exec ", $"exec {PidNamespaceCommand} ", StringComparison.Ordinal),
-            new() { ["REDISLOCK_REDIS"] = server.ConnectionString },
-            arguments);
+        StartCore([.. PidNamespaceCommand, .. Command, .. arguments], new() { ["REDISLOCK_REDIS"] = server.ConnectionString });
 
     /// <summary>Starts redislock with additional environment variables. A null value removes a variable.</summary>
     public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) =>
-        StartCore(Launcher, environment, arguments);
+        StartCore([.. Command, .. arguments], environment);
 
-    private static Redislock StartCore(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
+    private static Redislock StartCore(string[] words, Dictionary<string, string?> environment)
     {
-        string[] command = ["-c", launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. Command, .. arguments];
-        var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
-        var inheritedSettings = start.Environment.Keys.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)).ToList();
-        foreach (var name in inheritedSettings)
-            start.Environment.Remove(name);
+        var command = new Command(words[0], words[1..]);
+        var inheritedNames = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        foreach (var name in inheritedNames.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)))
+            command.Environment[name] = null;
 
         // Many processes can start concurrently, so use a long timeout. Tests of the timeout override it.
-        start.Environment["REDISLOCK_TIMEOUT"] = "30s";
+        command.Environment["REDISLOCK_TIMEOUT"] = "30s";
         foreach (var (name, value) in environment)
-            start.Environment[name] = value;
-        return new Redislock(Process.Start(start)!);
+            command.Environment[name] = value;
+        return new Redislock(ServerProcess.StartInteractive(command, redirectErrors: true));
     }
 
     /// <summary>Runs redislock and waits for it to exit.</summary>
@@ -126,21 +115,13 @@ internal sealed partial class Redislock : IAsyncDisposable
     public async Task<Result> WaitForExitAsync(TimeSpan? timeout = null)
     {
         var output = _process.StandardOutput.ReadToEndAsync();
-        await _process.WaitForExitAsync().WaitAsync(timeout ?? TimeSpan.FromMinutes(1));
+        await _process.WaitForExitAsync(timeout ?? TimeSpan.FromMinutes(1));
         var remainingOutput = await output.WithTestTimeout();
         var error = await _readingError.WithTestTimeout();
         return new Result(_process.ExitCode, _consumedOutput + remainingOutput, error);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync().WithTestTimeout();
-        }
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private static string[] GetCommand()
     {

@@ -65,7 +65,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
         var bad = await MainJob.RunAsync(["--servers", "none"]);
         bad.ExitCode.ShouldBe(2);
         bad.Output.ShouldBe("");
-        bad.Error.ShouldContain("--servers must be a whole number");
+        bad.Errors.ShouldContain("--servers must be a whole number");
 
         var help = await MainJob.RunAsync(["--help"]);
         help.ExitCode.ShouldBe(0);
@@ -88,7 +88,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     [Fact]
     public async Task Killing_the_sample_stops_all_its_servers()
     {
-        using var job = MainJob.Start(["--users", "10000", "--redis", redis.Server.Endpoint]);
+        await using var job = MainJob.Start(["--users", "10000", "--redis", redis.Server.Endpoint]);
         await Eventually.BecomesTrueAsync(() => Descendants.Find(job.Id).Count(IsServer) == 3, "three servers are running", TimeSpan.FromMinutes(2));
         var started = Descendants.Find(job.Id);
 

@@ -1,21 +1,14 @@
-using System.Diagnostics;
 using System.Reflection;
-using System.Text.RegularExpressions;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>Runs a sample's API as a separate process that tests can pause and kill.</summary>
-internal sealed partial class ApiProcess : IAsyncDisposable
+internal sealed class ApiProcess : IAsyncDisposable
 {
-    // The API replaces the shell. A separate watchdog checks once per second whether the test process is running, because a paused API
-    // couldn't stop itself.
-    private const string Launcher =
-        """test="$1"; shift; (while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
+    private readonly ServerProcess _process;
 
-    private readonly Process _process;
-
-    private ApiProcess(Process process) => _process = process;
+    private ApiProcess(ServerProcess process) => _process = process;
 
     public int Id => _process.Id;
 
@@ -29,57 +22,33 @@ internal sealed partial class ApiProcess : IAsyncDisposable
 
     public static async Task<ApiProcess> StartAsync(Assembly sample, IReadOnlyDictionary<string, string> settings)
     {
-        string[] command =
+        string[] arguments =
         [
-            "-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", sample.Location,
+            sample.Location,
             "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default", "Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime", "Information",
             .. settings.SelectMany(setting => new[] { $"--{setting.Key}", setting.Value }),
         ];
-        var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        var api = new ApiProcess(Process.Start(start)!);
-        api.Http.BaseAddress = await api.ReadAddressAsync().WithTestTimeout();
-        _ = api.DrainAsync();
+        var (process, address) = await ServerProcess.StartWebAppAsync(new Command("dotnet", arguments));
+        var api = new ApiProcess(process);
+        api.Http.BaseAddress = address;
         return api;
     }
 
-    public void Pause() => ProcessSignals.Pause(_process.Id);
+    public void Pause() => _process.Pause();
 
-    public void Resume() => ProcessSignals.Resume(_process.Id);
+    public void Resume() => _process.Resume();
 
     /// <summary>Kills the process with SIGKILL to simulate a crash.</summary>
-    public async Task KillAsync()
+    public Task KillAsync()
     {
         IsKilled = true;
-        _process.Kill();
-        await _process.WaitForExitAsync().WithTestTimeout();
+        return _process.KillAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
         await KillAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
     }
-
-    private async Task<Uri> ReadAddressAsync()
-    {
-        while (await _process.StandardOutput.ReadLineAsync() is { } line)
-        {
-            if (ListeningOn().Match(line) is { Success: true } match)
-                return new Uri(match.Groups[1].Value);
-        }
-
-        throw new InvalidOperationException("The API exited.");
-    }
-
-    // The API would block if its output pipe filled up.
-    private async Task DrainAsync()
-    {
-        while (await _process.StandardOutput.ReadLineAsync() is not null)
-        {
-        }
-    }
-
-    [GeneratedRegex(@"Now listening on: (http://\S+)")]
-    private static partial Regex ListeningOn();
 }
