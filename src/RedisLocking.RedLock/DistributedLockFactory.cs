@@ -1,5 +1,4 @@
 using RedisLocking.Core.Locks;
-using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Core.Migration;
 using RedisLocking.Core.Threads;
 using RedisLocking.Locks;

@@ -1,5 +1,5 @@
 using Medallion.Threading;
-using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Migration;
 using RedisLocking.Core.Threads;
 using RedisLocking.Handles;

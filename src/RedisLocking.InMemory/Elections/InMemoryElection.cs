@@ -41,10 +41,10 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
 
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var campaignWait = new CampaignWait(wait, table.Time);
+        var budget = new WaitBudget(table.Time, wait);
         while (true)
         {
-            var lease = await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false);
+            var lease = await candidate.TryAcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
             if (lease is not InMemoryLeadership leadership)
                 return null;
             if (leadership.TryProclaim(value))

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Flows;
-using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;

@@ -59,10 +59,10 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
 
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var campaignWait = new CampaignWait(wait, kind.Host.Clock.Provider);
+        var budget = new WaitBudget(kind.Host.Clock.Provider, wait);
         while (true)
         {
-            var lease = await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false);
+            var lease = await candidate.TryAcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
             if (lease is not RedisLeadership leadership)
                 return null;
 
@@ -72,7 +72,7 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
                 if (isProclaimed && leadership.IsLive)
                     return leadership;
             }
-            catch (LockUnavailableException failure) when (campaignWait.Remaining != TimeSpan.Zero && candidate.ContinuesWaitingAfter(failure))
+            catch (LockUnavailableException failure) when (budget.Remaining != TimeSpan.Zero && candidate.ContinuesWaitingAfter(failure))
             {
                 // The next attempt waits until Redis is available.
             }

@@ -1,6 +1,5 @@
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Flows;
-using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Migration.Together;
 

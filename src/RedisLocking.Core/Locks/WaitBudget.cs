@@ -1,6 +1,6 @@
-namespace RedisLocking.Core.Locks.MultiLocks;
+namespace RedisLocking.Core.Locks;
 
-/// <summary>Tracks the remaining time of a wait that multiple locks share.</summary>
+/// <summary>Tracks the remaining time of a wait that multiple locks or attempts share.</summary>
 internal readonly struct WaitBudget(TimeProvider time, TimeSpan wait)
 {
     private readonly long _startedAt = time.GetTimestamp();
