@@ -26,7 +26,7 @@ namespace RedisLocking;
 public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDisposable, IAsyncDisposable
 {
     private readonly LeaseTerms _defaults;
-    private readonly LockTable _table;
+    private readonly InMemoryLockTable _table;
     private readonly InMemoryJobRecords _jobs;
 
     /// <summary>Initializes a new instance of the <see cref="InMemoryLockProvider"/> class.</summary>
@@ -44,10 +44,10 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         if (options.Validate() is { } error)
             throw new ArgumentException(error, nameof(options));
 
-        var logger = new IsolatedLogger(loggerFactory?.CreateLogger(LockLog.Category));
+        var logger = new IsolatedLogger(loggerFactory?.CreateLogger(InMemoryLockLog.Category));
         _defaults = LeaseTerms.Create(options.Ttl, options.MaxHold);
         var orderMonitor = options.DevelopmentHelp == true ? new LockOrderMonitor(logger.LockOrderInversionDetected) : null;
-        _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
+        _table = new InMemoryLockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
             Rules = new FlowRules(options.Deadlocks, logger, orderMonitor),
         };
@@ -92,7 +92,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = MultiLockParts.Flatten<InMemoryLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table) && part.Terms.Session is null);
+        var parts = MultiLockParts.Flatten<InMemoryLock, InMemoryLockTable>(
+            locks, _table, static (part, table) => part.BelongsTo(table) && part.Terms.Session is null);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
         return parts is [var only] ? only : new InMemoryMultiLock(parts, _table);
     }

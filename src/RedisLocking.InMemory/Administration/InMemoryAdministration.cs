@@ -7,8 +7,8 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Implements <see cref="ILockAdministration"/> for a <see cref="LockTable"/>.</summary>
-internal sealed class InMemoryAdministration(LockTable table, InMemoryJobRecords jobs) : ILockAdministration
+/// <summary>Implements <see cref="ILockAdministration"/> for an <see cref="InMemoryLockTable"/>.</summary>
+internal sealed class InMemoryAdministration(InMemoryLockTable table, InMemoryJobRecords jobs) : ILockAdministration
 {
     public ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
@@ -113,13 +113,13 @@ internal sealed class InMemoryAdministration(LockTable table, InMemoryJobRecords
         GetHolders(snapshot),
         snapshot.Holders.Count,
         snapshot.Waiters.Count,
-        snapshot.Kind == LockKind.Semaphore ? snapshot.Permits : null);
+        snapshot.Kind == InMemoryLockKind.Semaphore ? snapshot.Permits : null);
 
-    private static LockType ToLockType(LockKind kind) => kind switch
+    private static LockType ToLockType(InMemoryLockKind kind) => kind switch
     {
-        LockKind.Mutex => LockType.Mutex,
-        LockKind.ReadWrite => LockType.ReadWrite,
-        LockKind.Semaphore => LockType.Semaphore,
+        InMemoryLockKind.Mutex => LockType.Mutex,
+        InMemoryLockKind.ReadWrite => LockType.ReadWrite,
+        InMemoryLockKind.Semaphore => LockType.Semaphore,
         _ => LockType.Election,
     };
 

@@ -5,9 +5,9 @@ using RedisLocking.Leases;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents a lock with its holders and its queue. Guarded by the table's gate.</summary>
-internal sealed class HeldLock(LockKind kind)
+internal sealed class HeldLock(InMemoryLockKind kind)
 {
-    public LockKind Kind => kind;
+    public InMemoryLockKind Kind => kind;
 
     /// <summary>Gets or sets the number of permits of a semaphore, as last requested.</summary>
     public int Permits { get; set; }
@@ -31,8 +31,8 @@ internal sealed class HeldLock(LockKind kind)
     /// <summary>Returns the lease ID suffix that identifies the lock type and mode of a detached lease.</summary>
     public string GetLeaseIdSuffix(LockMode mode) => (kind, mode) switch
     {
-        (LockKind.Semaphore, _) => KindSuffix.ForSemaphore(Permits),
-        (LockKind.Election, _) => KindSuffix.Election,
+        (InMemoryLockKind.Semaphore, _) => KindSuffix.ForSemaphore(Permits),
+        (InMemoryLockKind.Election, _) => KindSuffix.Election,
         (_, LockMode.Read) => KindSuffix.Reader,
         (_, LockMode.Write) => KindSuffix.Writer,
         _ => KindSuffix.Mutex,
@@ -51,7 +51,7 @@ internal sealed class HeldLock(LockKind kind)
     /// <summary>Determines whether the current holders allow the request to acquire the lock. The queue isn't considered.</summary>
     public bool HasRoomFor(LockRequest request) => request switch
     {
-        { Kind: LockKind.Semaphore } => Holders.Count < Permits,
+        { Kind: InMemoryLockKind.Semaphore } => Holders.Count < Permits,
         { Mode: LockMode.Read } => !HasWriter,
         _ => Holders.Count == 0,
     };

@@ -6,7 +6,7 @@ namespace RedisLocking.Contention;
 /// <summary>Represents a detached lease in the lock table.</summary>
 /// <param name="grant">The part of the handle that describes this lock.</param>
 /// <param name="table">The table that may contain the lease.</param>
-internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDetachedLease
+internal class InMemoryDetachedLease(DetachedGrant grant, InMemoryLockTable table) : IDetachedLease
 {
     public LockName Name => grant.Name;
 
@@ -18,7 +18,7 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
 
     public FencingToken FencingToken => grant.Token;
 
-    protected LockTable Table => table;
+    protected InMemoryLockTable Table => table;
 
     /// <summary>Returns the lease's entry in the table, or null if the lease no longer exists.</summary>
     public DetachedHolder? FindHolder() => table.FindDetachedHolder(LeaseId);

@@ -3,18 +3,18 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Represents an in-memory lock. Its holders are stored in the <see cref="LockTable"/>.</summary>
-internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerms terms, LockTable table) : DistributedLock(name)
+/// <summary>Represents an in-memory lock. Its holders are stored in the <see cref="InMemoryLockTable"/>.</summary>
+internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerms terms, InMemoryLockTable table) : DistributedLock(name)
 {
     public LockRequest Request => request;
 
     public LeaseTerms Terms => terms;
 
-    public bool BelongsTo(LockTable other) => table == other;
+    public bool BelongsTo(InMemoryLockTable other) => table == other;
 
     public override FlowRules Rules => table.Rules;
 
-    public override bool ExcludesItself => request.Kind != LockKind.Semaphore;
+    public override bool ExcludesItself => request.Kind != InMemoryLockKind.Semaphore;
 
     public override LockAccess Access => new(request.Mode, request.Permits, terms.MinHold);
 

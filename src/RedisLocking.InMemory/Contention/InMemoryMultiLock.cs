@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Contention;
 
 /// <summary>Acquires multiple locks of one table atomically, under the table's gate.</summary>
-internal sealed class InMemoryMultiLock(InMemoryLock[] locks, LockTable table) : MultiLock(locks, table.Time)
+internal sealed class InMemoryMultiLock(InMemoryLock[] locks, InMemoryLockTable table) : MultiLock(locks, table.Time)
 {
     protected override ValueTask<MultiLockAttempt> TryAcquireAllAsync(CancellationToken cancellationToken)
     {

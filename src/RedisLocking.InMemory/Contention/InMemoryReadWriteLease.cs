@@ -5,7 +5,7 @@ using RedisLocking.Leases;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents the lease of a reader or a writer.</summary>
-internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, LockTable table) : InMemoryLease(grant, table), IReadWriteLease
+internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, InMemoryLockTable table) : InMemoryLease(grant, table), IReadWriteLease
 {
     public override LockMode Mode => mode;
 

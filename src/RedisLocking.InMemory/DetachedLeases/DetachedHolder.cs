@@ -48,7 +48,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
     /// Gets the in-process leases through which callers currently hold the detached lease. The detached lease doesn't expire while this list
     /// has any items. The lock table's gate guards the list.
     /// </summary>
-    public List<AttachedLease> Attached { get; } = [];
+    public List<InMemoryAttachedLease> Attached { get; } = [];
 
     public TimeSpan ExpiresIn
     {

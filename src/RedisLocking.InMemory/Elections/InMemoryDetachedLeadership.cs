@@ -5,7 +5,7 @@ using RedisLocking.Core.Locks.Elections;
 namespace RedisLocking.Elections;
 
 /// <summary>Represents a detached leadership in the lock table.</summary>
-internal sealed class InMemoryDetachedLeadership(DetachedGrant grant, LockTable table) : InMemoryDetachedLease(grant, table), IDetachedLeadership
+internal sealed class InMemoryDetachedLeadership(DetachedGrant grant, InMemoryLockTable table) : InMemoryDetachedLease(grant, table), IDetachedLeadership
 {
     public ValueTask<bool> ProclaimAsync(string value, CancellationToken cancellationToken = default)
     {

@@ -6,7 +6,7 @@ using RedisLocking.Core.Locks.Elections;
 namespace RedisLocking.Elections;
 
 /// <summary>Represents a candidate of an in-memory election.</summary>
-internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) : Election(candidate.Name)
+internal sealed class InMemoryElection(InMemoryLock candidate, InMemoryLockTable table) : Election(candidate.Name)
 {
     public override ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {

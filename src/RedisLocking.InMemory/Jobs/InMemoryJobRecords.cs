@@ -8,7 +8,7 @@ namespace RedisLocking.Jobs;
 /// Stores job records in memory for the lifetime of the provider. An existing record is changed only under the table's gate. The gate is the lock that guards
 /// the lock table. An occurrence is one scheduled time of a job.
 /// </summary>
-internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
+internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();
     private readonly ConcurrentDictionary<LockName, (JobScheduler Scheduler, DateTimeOffset Since)> _schedulers = new();

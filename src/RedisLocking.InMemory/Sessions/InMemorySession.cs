@@ -13,11 +13,11 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
     private readonly string _id = SessionText.NewId();
     private readonly CancellationTokenSource _lost = new();
     private readonly LeaseTerms _terms;
-    private readonly LockTable _table;
+    private readonly InMemoryLockTable _table;
     private Action? _endCallbacks;
     private volatile bool _isClosed;
 
-    public InMemorySession(TimeSpan ttl, LockTable table)
+    public InMemorySession(TimeSpan ttl, InMemoryLockTable table)
     {
         _terms = new LeaseTerms(ttl, MaxHold: null, Session: _id);
         _table = table;

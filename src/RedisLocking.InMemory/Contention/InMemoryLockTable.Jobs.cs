@@ -2,7 +2,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>
     /// Calls <paramref name="action"/> with a value that indicates whether the lease still holds its lock. The holder can't change during the call.

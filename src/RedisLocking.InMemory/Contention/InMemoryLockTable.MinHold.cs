@@ -2,7 +2,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>
     /// Adds a placeholder that holds the lock for the rest of a released holder's minimum hold time. Returns null if no time remains.

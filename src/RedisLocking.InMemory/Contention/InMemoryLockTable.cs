@@ -16,14 +16,14 @@ namespace RedisLocking.Contention;
 /// Timers are started and waiters are notified after it's exited. The exception is a transaction of an <c>InMemoryVersionedStore</c>
 /// that depends on leases: it runs inside <see cref="RunWithLeases"/>, and reads the store's clock there.
 /// </remarks>
-internal sealed partial class LockTable : ILeaseTable
+internal sealed partial class InMemoryLockTable : ILeaseTable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<LockName, HeldLock> _held = [];
     private readonly LeaseSource _leases;
     private volatile bool _isClosed;
 
-    public LockTable(LeaseSource leases) => _leases = leases;
+    public InMemoryLockTable(LeaseSource leases) => _leases = leases;
 
     public required FlowRules Rules { get; init; }
 
@@ -186,8 +186,8 @@ internal sealed partial class LockTable : ILeaseTable
         var grant = _leases.CreateGrant(name, terms, now);
         var lease = request.Kind switch
         {
-            LockKind.ReadWrite => new InMemoryReadWriteLease(request.Mode, grant, this),
-            LockKind.Election => new InMemoryLeadership(grant, this),
+            InMemoryLockKind.ReadWrite => new InMemoryReadWriteLease(request.Mode, grant, this),
+            InMemoryLockKind.Election => new InMemoryLeadership(grant, this),
             _ => new InMemoryLease(grant, this) { Permits = request.Permits },
         };
         held.Holders.AddLast(lease.Node);
@@ -218,7 +218,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     public bool ReleaseLock(InMemoryLease lease, bool keepsMinHold)
     {
-        if (lease is AttachedLease attached)
+        if (lease is InMemoryAttachedLease attached)
             return ReleaseAttachedLease(attached, keepsMinHold);
 
         var now = _leases.ReadClock();

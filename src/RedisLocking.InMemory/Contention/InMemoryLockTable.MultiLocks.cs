@@ -6,7 +6,7 @@ namespace RedisLocking.Contention;
 
 // Acquires multiple locks atomically. Methods with the suffix _NeedsGate require the caller to hold _gate. PendingGrants collects the waiters that acquire a
 // lock under _gate, so that they can be notified after it's exited.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>Acquires all of the locks, or none.</summary>
     /// <exception cref="LockUnavailableException">One of the names is held as a different lock type.</exception>

@@ -6,7 +6,7 @@ namespace RedisLocking.Contention;
 // Upgrades and downgrades the leases of read/write locks. A mode change replaces the lease with a new one. A lease's Node is in the list of holders only
 // while it holds the lock. Methods with the suffix _NeedsGate require the caller to hold _gate. PendingGrants collects the waiters that acquire a lock under
 // _gate, so that they can be notified after it's exited.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>
     /// Upgrades a read lease as soon as it's the only holder. Returns null if other readers remain after the wait, if another reader is already

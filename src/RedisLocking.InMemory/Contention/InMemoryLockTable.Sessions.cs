@@ -3,7 +3,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>The open sessions, each with the action to call when the provider is closed.</summary>
     private readonly Dictionary<string, Action> _sessions = new(StringComparer.Ordinal);

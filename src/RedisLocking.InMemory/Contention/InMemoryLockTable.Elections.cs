@@ -6,7 +6,7 @@ namespace RedisLocking.Contention;
 
 // Manages elections. The leader is the holder of the election's lock, and it proclaims (publishes) a value that observers can read. A lease's Node is in the
 // list of holders only while it holds the lock. Methods with the suffix _NeedsGate require the caller to hold _gate.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     private TaskCompletionSource _leadersChanged = NewSignal();
 
@@ -85,7 +85,7 @@ internal sealed partial class LockTable
     /// <summary>Clears the proclaimed value when the leader changes or resigns.</summary>
     private void ClearLeader_NeedsGate(HeldLock held)
     {
-        if (held.Kind != LockKind.Election)
+        if (held.Kind != InMemoryLockKind.Election)
             return;
         held.Leader = null;
         SignalLeaderChange_NeedsGate();

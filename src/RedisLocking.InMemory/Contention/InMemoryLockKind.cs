@@ -1,7 +1,7 @@
 namespace RedisLocking.Contention;
 
 /// <summary>Specifies the kind of a lock.</summary>
-internal enum LockKind
+internal enum InMemoryLockKind
 {
     Mutex,
     ReadWrite,
@@ -12,11 +12,11 @@ internal enum LockKind
 internal static class LockKindDescription
 {
     /// <summary>Returns the kind with its article, for messages.</summary>
-    public static string Describe(this LockKind kind) => kind switch
+    public static string Describe(this InMemoryLockKind kind) => kind switch
     {
-        LockKind.Mutex => "a mutex",
-        LockKind.ReadWrite => "a readers-writer lock",
-        LockKind.Semaphore => "a semaphore",
+        InMemoryLockKind.Mutex => "a mutex",
+        InMemoryLockKind.ReadWrite => "a readers-writer lock",
+        InMemoryLockKind.Semaphore => "a semaphore",
         _ => "an election",
     };
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Contention;
 
 // Detects deadlocks. A wait becomes a "long wait" when its caller holds another lock and its search timer has fired. If long waits form a cycle, one of them
 // is chosen as the victim. It's aborted if the cycle still exists when it's due. Methods with the suffix _NeedsGate require the caller to hold _gate.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];
     private readonly RecentDeadlocks _recentDeadlocks = new();
@@ -33,7 +33,7 @@ internal sealed partial class LockTable
     /// </summary>
     private Alarm? StartDeadlockSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        if (!Rules.MaySearchForDeadlock(wait) || waiter.Request.Kind == LockKind.Election)
+        if (!Rules.MaySearchForDeadlock(wait) || waiter.Request.Kind == InMemoryLockKind.Election)
             return null;
 
         var heldLeases = FlowLeases.GetHeld(Rules);

@@ -9,7 +9,7 @@ namespace RedisLocking.Contention;
 // attach to it by its lease ID. It's renewed automatically while at least one lease is attached. After a release, a placeholder holds the lock for the rest
 // of any minimum hold time. An upgrader is a reader that is waiting to upgrade to the write lock. Methods with the suffix _NeedsGate require the caller to
 // hold _gate. PendingGrants collects the waiters that acquire a lock under _gate, so that they can be notified after it's exited.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     private const string ReleasedByOtherReason = "another caller released the detached lease";
 
@@ -24,7 +24,7 @@ internal sealed partial class LockTable
         if (lease.Terms.Session is not null)
             throw SessionText.CreateNotDetachableException(lease.Name);
 
-        var grant = lease is AttachedLease attached
+        var grant = lease is InMemoryAttachedLease attached
             ? DetachAttachedLease(attached, ttl)
             : ReplaceWithDetached(lease, ttl ?? lease.Terms.Ttl);
         if (grant is null)
@@ -71,7 +71,7 @@ internal sealed partial class LockTable
             if (FindDetached_NeedsGate(leaseId, now) is not { } holder)
                 return null;
 
-            var lease = new AttachedLease(holder, now, Time, this);
+            var lease = new InMemoryAttachedLease(holder, now, Time, this);
             holder.Attached.Add(lease);
             return lease;
         }
@@ -102,7 +102,7 @@ internal sealed partial class LockTable
     }
 
     // Called when an attached lease is released or lost. This releases the underlying detached lease, which revokes all other leases that are attached to it.
-    private bool ReleaseAttachedLease(AttachedLease lease, bool keepsMinHold)
+    private bool ReleaseAttachedLease(InMemoryAttachedLease lease, bool keepsMinHold)
     {
         var now = _leases.ReadClock();
         var grants = default(PendingGrants);
@@ -160,7 +160,7 @@ internal sealed partial class LockTable
     }
 
     // Removes the attachment and renews the existing detached lease. Returns null if that lease no longer exists.
-    private DetachedGrant? DetachAttachedLease(AttachedLease lease, TimeSpan? ttl)
+    private DetachedGrant? DetachAttachedLease(InMemoryAttachedLease lease, TimeSpan? ttl)
     {
         var holder = lease.Holder;
         DetachedTtl.ThrowIfDifferent(ttl, holder.Grant.Ttl);

@@ -2,7 +2,7 @@ namespace RedisLocking.Contention;
 
 // Lists and force-releases locks. An upgrader is a reader that is waiting to upgrade to the write lock. Methods with the suffix _NeedsGate require the caller
 // to hold _gate. PendingGrants collects the waiters that acquire a lock under _gate, so that they can be notified after it's exited.
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     private const string ForcedReleaseReason = "an administrator force-released the lock";
 

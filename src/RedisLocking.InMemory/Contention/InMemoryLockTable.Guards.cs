@@ -3,7 +3,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-internal sealed partial class LockTable
+internal sealed partial class InMemoryLockTable
 {
     /// <summary>Runs the action with the leases that still hold their locks. The holders can't change while the action runs.</summary>
     public void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> action)
@@ -17,7 +17,7 @@ internal sealed partial class LockTable
     // While a lease is attached to a detached lease, the detached lease represents it in the list of holders.
     private static bool IsHolder_NeedsGate(InMemoryLease lease)
     {
-        if (lease is AttachedLease attached && attached.Holder.Attached.Contains(attached))
+        if (lease is InMemoryAttachedLease attached && attached.Holder.Attached.Contains(attached))
             return attached.Holder.Node.List is not null;
         return lease.Node.List is not null;
     }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>Defines the log messages for in-memory locks, in the category <c>RedisLocking.InMemory</c>. The event IDs must not change.</summary>
-internal static partial class LockLog
+internal static partial class InMemoryLockLog
 {
     public const string Category = "RedisLocking.InMemory";
 
