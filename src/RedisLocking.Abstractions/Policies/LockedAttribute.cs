@@ -5,30 +5,9 @@ namespace RedisLocking;
 /// on an endpoint, or <c>[Locked("register:{Email|lower}")]</c> on a MediatR request.
 /// </summary>
 /// <remarks>
-/// <para>
 /// <c>builder.AddRedisLocks()</c> enables the attribute for endpoints and MediatR requests. Other messages must be run through
-/// <see cref="IMessageLocks"/>. The attribute has no effect on an ordinary method. The application fails to start if a template has invalid syntax.
-/// </para>
-/// <para>
-/// If a registered service type or implementation type has the attribute, the application fails to start. The exception is a service method whose
-/// templates are also used by an endpoint with a different handler, for which an error is only logged.
-/// </para>
-/// <para>
-/// Don't use an injected lease in a constructor, because the lock name might depend on model binding. If a constructor uses the lease too early, the
-/// request is rejected. The status code indicates why the name wasn't known yet, such as 413 for a body above <c>LockingOptions.MaxBodyBytes</c>.
-/// </para>
-/// <para>
-/// With <c>AddRedisLocks</c>, no value is rejected because of its characters or length. Braces and control characters are escaped, and invalid Unicode
-/// becomes U+FFFD. A name longer than 1,024 bytes is replaced with its first 200 characters, <c>%%</c>, and its SHA-256 hash.
-/// </para>
-/// <para>
-/// So that an endpoint can still read the body, <c>{form:…}</c> buffers a large multipart upload in a temporary file. JSON and URL-encoded forms are
-/// never written to a file, and other placeholders don't read multipart forms.
-/// </para>
-/// <para>
-/// On an endpoint, the attribute preserves the culture and other <see cref="AsyncLocal{T}"/> values that filters and the handler set for the result. With an
-/// <c>AtMostOnce</c> idempotency policy, a controller action's result sees only the values from its filters.
-/// </para>
+/// <see cref="IMessageLocks"/>. The attribute has no effect on an ordinary method. The application fails to start if a template has invalid syntax,
+/// or if a registered service has the attribute.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]
 public sealed class LockedAttribute : Attribute
