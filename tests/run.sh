@@ -5,7 +5,8 @@
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
 # tests/run.sh ci [TARGET]...        what CI runs: every tier, and the commands that most changes affect
-# tests/run.sh full [STAGE]...       what CI runs, and all other commands below except faults and simulate
+# tests/run.sh full [STAGE]...       what CI runs, and all other commands below except coverage, faults and simulate
+# tests/run.sh coverage [TARGET]...  the line coverage of each part, and an HTML report
 # tests/run.sh list                  each target, its duration, and its missing programs
 # tests/run.sh install [TARGET]...   installs the missing programs. The other commands only report them
 #
@@ -16,7 +17,7 @@
 set -uo pipefail
 
 case ${1:-} in
-  system | campaign | ci | full | only | native | clients)
+  system | campaign | ci | full | only | coverage | native | clients)
     # shellcheck source=tests/Support/parts/signals.sh
     . "$(dirname "$0")/Support/parts/signals.sh"
     ;;
@@ -39,7 +40,8 @@ export StrictBuild=true
 case $1 in
   changed | list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
-  ci | full | only | databases | servers | native | clients | alerts | kubernetes | pods | sdk-only | net11 | wine | lint | models) run_and_summarize "$@" ;;
+  ci | full | only | coverage) run_and_summarize "$@" ;;
+  databases | servers | native | clients | alerts | kubernetes | pods | sdk-only | net11 | wine | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is not a command." tests/run.sh ;;
 esac

@@ -120,3 +120,39 @@ jobs:
           SQLSERVER_CONNECTION_STRING: >-
             Server=127.0.0.1,1433;User ID=sa;Password=Only-for-tests-1;TrustServerCertificate=true;MultipleActiveResultSets=${{ matrix.mars }}
           SQLSERVER_READ_COMMITTED_SNAPSHOT: ${{ matrix.read-committed-snapshot }}
+
+  # The report is informational and has no threshold, so this job stays in this workflow.
+  coverage:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 10.0.x
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 20
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Remove the runner's MySQL, which conflicts with MariaDB
+        run: sudo apt-get remove --yes 'mysql-server*'
+      # It runs as root, because it installs packages and some tests need root.
+      - run: |
+          as_root=(sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT")
+          "${as_root[@]}" tests/run.sh install coverage
+          "${as_root[@]}" tests/run.sh coverage
+      # The report is written even if a test fails.
+      - if: ${{ !cancelled() }}
+        run: cat artifacts/coverage/parts.txt >>"$GITHUB_STEP_SUMMARY"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: coverage
+          path: artifacts/coverage

@@ -21,6 +21,7 @@ describe() {
     kubernetes) echo '2 min|the chart on a real API server, and its replicated Redis' ;;
     pods) echo '20 min|the images, the chart in real pods, and docker-compose.yml; 8 min if the images are built' ;;
     lint) echo '30 s|shellcheck on shell scripts, ESLint on JavaScript files, actionlint on workflows' ;;
+    coverage) echo 'varies|the line coverage of each part, and an HTML report' ;;
     faults) echo '60 min|a long fault campaign over all topologies' ;;
     simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
     dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;
@@ -62,7 +63,7 @@ print_target() {
 [ $# -eq 0 ] || usage "'$1' is not an option."
 
 echo "Commands, with their duration on two cores after the build:"
-for target in system campaign ci full sdk-only net11 wine databases servers native clients alerts kubernetes pods lint models faults simulate; do
+for target in system campaign ci full sdk-only net11 wine databases servers native clients alerts kubernetes pods lint models coverage faults simulate; do
   print_target $target
 done
 

@@ -15,6 +15,7 @@ needs_of() {
     ci) for target in $(targets_of ci) mongodb servers native clients scripts sdk-only net11 lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
+    coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
     models) echo spin gcc ;;
     lint) echo git shellcheck actionlint node npm eslint ;;
     simulate) echo dotnet git ;;

@@ -66,3 +66,9 @@ get_class_filter() {
     printf '%s\n' -class "*.$name" -class "*.$name.*"
   done
 }
+
+# Prints the default targets of the coverage command, one on each line.
+get_coverage_targets() {
+  all_projects | grep -vxE '(Chart|MongoDB|Repository|Simulation|TestSupport)\.Tests'
+  echo Simulation.Tests:quick
+}
