@@ -12,7 +12,7 @@ public sealed partial class LinkTests
     internal static readonly IReadOnlyList<string> Documents =
     [
         .. RepositoryDocuments.Paths, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md"),
-        .. RepositoryFiles.Find("tests/RedisLocking.Benchmarks", "README.md"),
+        "tests/README.md", .. RepositoryFiles.Find("tests/RedisLocking.Benchmarks", "README.md"),
     ];
 
     private static readonly IReadOnlyList<string> UpgradePages = RepositoryFiles.Find("docs/upgrading", "*.md");
