@@ -37,6 +37,9 @@ prepare_test_environment() {
   # The threshold is hexadecimal.
   export DOTNET_TC_CallCountThreshold=400 DOTNET_gcConcurrent=0
 
+  # The ETag tests find nginx on the PATH. Its bin folder has only a wrapper, and unrelated programs.
+  PATH=$(dirname "$(conda_bin nginx)")/sbin:$PATH
+
   # The package tests build a fresh clone, as a user does.
   export PACK_FRESH_CLONE=1
 

@@ -56,13 +56,13 @@ needs_of_node() {
 
 needs_of_project() {
   case $1 in
-    AspNetCore.Tests) echo chromium ;;
+    AspNetCore.Tests) echo chromium nginx ;;
     Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
     Cli.Tests) echo script ;;
     EntityFrameworkCore.Tests | ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
     Repository.Tests) echo git luacheck curl powershell ;;
     Samples.Tests) echo postgresql chromium ;;
-    Server.Tests) echo chromium node npm client-generators ;;
+    Server.Tests) echo chromium nginx node npm client-generators ;;
     Simulation.Tests) echo git ;;
     TestSupport.Tests) echo postgresql ;;
   esac
