@@ -14,13 +14,13 @@ public static class Problems
         "You are no longer editing this document: the edit timed out or was taken over. Further changes aren't saved. What you typed is still on this page.");
 
     public static ProblemHttpResult NotYourEdit() => Problem(StatusCodes.Status400BadRequest,
-        "Not your edit", "The handle does not belong to your edit of this document.");
+        "The edit handle is not valid", "The handle does not belong to your edit of this document.");
 
     public static ProblemHttpResult InvalidText() => Problem(StatusCodes.Status400BadRequest,
         "The text is not valid", $"The text must have at most {Documents.Document.MaxLength:N0} characters and must not contain U+0000.");
 
     public static ProblemHttpResult InvalidUserName() => Problem(StatusCodes.Status400BadRequest,
-        "The name is not valid", $"A name has 1 to {SignIn.UserName.MaxLength} characters, and no control characters.");
+        "The name is not valid", $"The name must have 1 to {SignIn.UserName.MaxLength} characters and must not contain control characters.");
 
     public static ProblemHttpResult Unavailable() => Problem(StatusCodes.Status503ServiceUnavailable,
         "Try again", "A required service is unavailable, so the result of the operation is unknown. Try again in a moment.");

@@ -13,12 +13,12 @@ internal static class Job
     public static async Task<JobResult> RunAsync(JobOptions options, IJobProgress progress, CancellationToken cancellationToken)
     {
         if (options.Redis is { } configuredEndpoint)
-            return await RunAsync(options, progress, "Redis", $"Redis at {configuredEndpoint}", configuredEndpoint, cancellationToken);
+            return await RunAsync(options, progress, "Redis", $"Using Redis at {configuredEndpoint}", configuredEndpoint, cancellationToken);
 
         if (PrivateRedis.FindProgram() is { } program)
         {
             await using var redis = await PrivateRedis.StartAsync(program, cancellationToken);
-            return await RunAsync(options, progress, "Redis", $"A private redis-server at {redis.Endpoint}", redis.Endpoint, cancellationToken);
+            return await RunAsync(options, progress, "Redis", $"Started a temporary redis-server at {redis.Endpoint}", redis.Endpoint, cancellationToken);
         }
 
         await using var garnet = EmbeddedGarnet.Start();
@@ -26,7 +26,7 @@ internal static class Job
             options,
             progress,
             "Garnet",
-            $"There is no redis-server on the PATH, so Garnet serves at {garnet.Endpoint}",
+            $"Started Garnet at {garnet.Endpoint}, because redis-server isn't on the PATH",
             garnet.Endpoint,
             cancellationToken);
     }
@@ -34,7 +34,8 @@ internal static class Job
     private static async Task<JobResult> RunAsync(
         JobOptions options, IJobProgress progress, string server, string description, string endpoint, CancellationToken cancellationToken)
     {
-        progress.ReportMessage($"{description}; {options.Servers} API servers, each a process.");
+        progress.ReportMessage($"{description}.");
+        progress.ReportMessage($"Application instances: {options.Servers}, each in a separate process.");
         await using var redis = await SharedRedis.ConnectAsync(endpoint);
         var without = await new RegistrationRun(options, redis, useLock: false, progress.ReportWithoutLock).ExecuteAsync(cancellationToken);
         var with = await new RegistrationRun(options, redis, useLock: true, progress.ReportWithLock).ExecuteAsync(cancellationToken);

@@ -16,7 +16,7 @@ try
 catch (UsageException exception)
 {
     Console.Error.WriteLine(exception.Message);
-    Console.Error.WriteLine("--help lists the options.");
+    Console.Error.WriteLine("Use --help to list the options.");
     return UsageError;
 }
 

@@ -23,9 +23,9 @@ using (var scope = app.Services.CreateScope())
 app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}", WaitMilliseconds = 5000), Fenced<ShopDb>] async (NewUser request, ShopDb db) =>
 {
     if (request.Email?.Trim().ToLowerInvariant() is not { Length: > 0 } email)
-        return Results.Problem("The address is missing.", statusCode: 400);
+        return Results.Problem("An email address is required.", statusCode: 400);
     if (await db.Users.AnyAsync(user => user.Email == email))
-        return Results.Problem("This address is registered already.", statusCode: 409);
+        return Results.Problem("This email address is already registered.", statusCode: 409);
 
     var user = new User { Email = email };
     db.Add(user);

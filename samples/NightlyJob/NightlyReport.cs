@@ -8,6 +8,6 @@ public sealed class NightlyReport(ILogger<NightlyReport> logger) : ICronJob
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
     {
         await Task.Delay(TimeSpan.FromSeconds(2), cancellationToken);
-        logger.LogInformation("Wrote the report of {Night:u} under token {Token}", run.Occurrence, run.FencingToken);
+        logger.LogInformation("Wrote the report for {Night:u} with fencing token {Token}", run.Occurrence, run.FencingToken);
     }
 }

@@ -55,7 +55,8 @@ foreach (var account in accounts)
 var last = await bank.ReadAsync(accounts);
 var lines = await new OrderStore(store).ReadAsync("audit");
 
-Console.WriteLine($"{last.Sent:N0} transfers in steps, about as many in one; {workers.KilledCount} processes killed.");
+Console.WriteLine($"Completed {last.Sent:N0} multi-step transfers, and about as many single-transaction transfers.");
+Console.WriteLine($"Processes killed: {workers.KilledCount}.");
 Console.WriteLine($"The total was {expected:N0} in {snapshots - mismatches:N0} of {snapshots:N0} snapshots, and is {last.Total:N0} now.");
-Console.WriteLine($"All transfers arrived exactly once: {last.IsSettled}. The order has {lines.Count} lines.");
+Console.WriteLine($"All transfers arrived exactly once: {last.IsSettled}. The audit order has {lines.Count} lines.");
 return mismatches == 0 && last.Total == expected && last.IsSettled ? 0 : 1;

@@ -13,13 +13,13 @@ public static class Problems
 
     public static ProblemHttpResult InvalidUserName() => Problem(StatusCodes.Status400BadRequest, InvalidUserNameType,
         "The user name is not valid",
-        $"userName must have 1 to {Users.UserName.MaxLength} characters, not counting the white space around it, and neither braces nor control characters.");
+        $"userName must have 1 to {Users.UserName.MaxLength} characters after trimming, and must not contain braces or control characters.");
 
     public static ProblemHttpResult RegistrationInProgress() => Problem(StatusCodes.Status409Conflict, InProgressType,
         "The registration is in progress", "Another request is registering this user name.");
 
     public static ProblemHttpResult UserAlreadyRegistered() => Problem(StatusCodes.Status409Conflict, AlreadyRegisteredType,
-        "The user is already registered", "A user of this name exists.");
+        "The user is already registered", "A user with this name already exists.");
 
     public static ProblemHttpResult Unavailable() => Problem(StatusCodes.Status503ServiceUnavailable, UnavailableType,
         "Registration is unavailable", "A required service is unavailable. Try again in a moment.");

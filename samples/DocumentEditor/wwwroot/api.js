@@ -15,16 +15,16 @@ export async function ask(method, path, body, milliseconds = 20_000) {
 
 /** The sentence of a refusal, as the server put it. */
 export function reason(response) {
-  if (response.status === 401) return "Say who you are first: the form is at the top of the page.";
-  return response.answer?.detail ?? response.answer?.title ?? `The server answered ${response.status}.`;
+  if (response.status === 401) return "Sign in first, using the form at the top of the page.";
+  return response.answer?.detail ?? response.answer?.title ?? `The server returned status ${response.status}.`;
 }
 
-export const noAnswer = "No server answers. Nobody knows whether this was done; try again in a moment.";
+export const noAnswer = "The server didn't respond, so the result is unknown. Try again in a moment.";
 
 /** "being edited by ann, for 3 minutes"; empty when nobody is. */
 export function editedBy(editor, me) {
   if (!editor) return "";
-  const who = editor.name === null ? "somebody" : editor.name === me ? `${editor.name} (you, in another window)` : editor.name;
+  const who = editor.name === null ? "another user" : editor.name === me ? `${editor.name} (you, in another window)` : editor.name;
   return `being edited by ${who}, ${duration(editor.seconds)}`;
 }
 

@@ -3,7 +3,7 @@ import { signedIn } from "./user.js";
 
 const path = `/api/documents/${location.pathname.split("/").pop()}`;
 const lookEvery = 3_000;
-const unheard = "No server hears this page. If that lasts, your edit ends; your text stays here.";
+const unheard = "The server is unavailable. If this continues, your editing session will expire, but your text will remain on this page.";
 const page = Object.fromEntries([...document.querySelectorAll("[id]")].map(element => [element.id, element]));
 
 let user = { name: null, isAdministrator: false };
@@ -115,7 +115,7 @@ async function save(close) {
 }
 
 async function cancel() {
-  if (page.draft.value !== edit.saved && !confirm("Give up what you typed since the last save?")) return;
+  if (page.draft.value !== edit.saved && !confirm("Discard your unsaved changes?")) return;
   await doing(async () => {
     if (!edit.hasEnded) await ask("POST", `${path}/cancel`, { handle: edit.handle });
     await leave();

@@ -5,21 +5,24 @@ namespace DuplicateRegistrations.CommandLine;
 internal static class CommandLineParser
 {
     public const string HelpText = """
-        Sends bursts of identical registrations to multiple API servers, first without the lock and then with it.
+        Sends bursts of identical registrations to multiple application instances, first without the lock and then with it.
         Then clients disconnect before the response arrives, and retry with the same Idempotency-Key.
 
         Usage: dotnet run --project samples/DuplicateRegistrations [-- options]
 
-          --servers N        API servers                               (1 to 16,    default 2)
-          --users N          different users that register             (1 to 10000, default 20)
+          --servers N        application instances                     (1 to 16,    default 2)
+          --users N          users to register                         (1 to 10000, default 20)
           --requests N       identical concurrent requests per user    (1 to 1000,  default 50)
-          --redis HOST:PORT  use this Redis, under keys of this run that are removed in the end
-                             (default: a private redis-server; without that program, an embedded Garnet)
-          --json             print one JSON object and nothing else
-          --help             print this
+          --redis HOST:PORT  use this Redis server; the demo deletes its keys afterward
+                             (default: a temporary redis-server, or embedded Garnet if it isn't installed)
+          --json             print only the result, as JSON
+          --help             show this help
 
-        Exit code: 0 with the lock every user was registered once and no lock was left, and every client got its response; 1 a check or the run failed;
-        2 the options are invalid; 130 stopped by Ctrl+C.
+        Exit codes:
+          0    With the lock, each user was registered once, each client received its response, and all locks were released.
+          1    A check failed, or the demo couldn't run.
+          2    The options are invalid.
+          130  The demo was canceled with Ctrl+C.
         """;
 
     public static JobOptions Parse(IReadOnlyList<string> arguments)
@@ -36,7 +39,7 @@ internal static class CommandLineParser
                 "--redis" => options with { Redis = ReadEndpoint(option, remaining) },
                 "--json" => options with { Json = true },
                 "--help" or "-h" or "-?" => options with { Help = true },
-                _ => throw new UsageException($"'{option}' is no option of this program."),
+                _ => throw new UsageException($"Unknown option '{option}'."),
             };
         }
 
@@ -51,7 +54,7 @@ internal static class CommandLineParser
         var text = ReadValue(option, remaining);
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max
             ? number
-            : throw new UsageException($"{option} must be a whole number from 1 to {max}, not '{text}'.");
+            : throw new UsageException($"{option} must be an integer from 1 to {max}, not '{text}'.");
     }
 
     private static string ReadEndpoint(string option, Queue<string> remaining)
@@ -67,5 +70,5 @@ internal static class CommandLineParser
     private static string ReadValue(string option, Queue<string> remaining) =>
         remaining.TryDequeue(out var value) && !value.StartsWith("--", StringComparison.Ordinal)
             ? value
-            : throw new UsageException($"{option} needs a value.");
+            : throw new UsageException($"{option} requires a value.");
 }

@@ -76,7 +76,7 @@ internal sealed class ChildProcess : IAsyncDisposable
 
         return ready.IsCompleted
             ? await ready
-            : throw new ChildFailedException($"{_name} ended with exit code {_process.ExitCode} before it was ready.{FormatOutput()}");
+            : throw new ChildFailedException($"{_name} exited with code {_process.ExitCode} before it was ready.{FormatOutput()}");
     }
 
     public async ValueTask DisposeAsync()
@@ -118,7 +118,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     private string FormatOutput()
     {
         lock (_lastLines)
-            return _lastLines.Count == 0 ? "" : $" It wrote:{Environment.NewLine}{string.Join(Environment.NewLine, _lastLines)}";
+            return _lastLines.Count == 0 ? "" : $" Output:{Environment.NewLine}{string.Join(Environment.NewLine, _lastLines)}";
     }
 }
 

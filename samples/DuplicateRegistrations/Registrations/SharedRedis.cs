@@ -28,7 +28,7 @@ internal sealed class SharedRedis : IAsyncDisposable
         }
         catch (RedisException failure)
         {
-            throw new RedisUnreachableException($"There is no Redis to be used at {endpoint}: {failure.Message}");
+            throw new RedisUnreachableException($"Cannot connect to Redis at {endpoint}: {failure.Message}");
         }
     }
 

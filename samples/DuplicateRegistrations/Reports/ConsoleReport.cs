@@ -21,7 +21,7 @@ internal static class ConsoleReport
         AddRow("201 Created", without.Responses.Created, with.Responses.Created);
         AddRow("409 RegistrationInProgress", without.Responses.Conflicts, with.Responses.Conflicts);
         AddRow("409 UserAlreadyRegistered", without.Responses.AlreadyRegistered, with.Responses.AlreadyRegistered);
-        AddRow("anything else", without.Responses.Unexpected, with.Responses.Unexpected);
+        AddRow("other responses", without.Responses.Unexpected, with.Responses.Unexpected);
         table.AddEmptyRow();
         AddRow("rows stored", without.UsersStored, with.UsersStored);
         AddRow("points granted", without.PointsGranted, with.PointsGranted);
@@ -37,13 +37,15 @@ internal static class ConsoleReport
         {
             console.MarkupLineInterpolated($"{lost.Lost} of {lost.Clients} clients disconnected before the response arrived.");
             console.MarkupLineInterpolated(
-                $"All clients retried with the same Idempotency-Key, and {lost.Registered} received 201 with the ID of their only row.");
+                $"All clients retried with the same Idempotency-Key, and {lost.Registered} received 201 without creating a duplicate.");
         }
 
         if (with.IsCorrect)
-            console.MarkupLineInterpolated($"[green]With the lock: every user was registered once, everyone else got 409, and no lock was left behind.[/]");
+            console.MarkupLineInterpolated($"[green]With the lock: each user was registered once, duplicates received 409, and no lock was left behind.[/]");
         else
             console.MarkupLineInterpolated($"[red]With the lock: a check failed. See the table.[/]");
+
+        console.WriteLine("The [Locked] attribute is in samples/UserRegistration/RegisterUser.cs.");
 
         void AddRow(string label, long? withoutLock, long? withLock) => table.AddRow(label, FormatNumber(withoutLock), FormatNumber(withLock));
     }

@@ -18,7 +18,7 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
         }
         catch (Exception failure) when (Outage.IsTransientFailure(failure))
         {
-            logger.LogWarning("The points of user {UserId} are sent later: {Failure}", grant.UserId, failure.Message);
+            logger.LogWarning("Failed to send the points for user {UserId}. Delivery will be retried: {Failure}", grant.UserId, failure.Message);
         }
     }
 

@@ -53,10 +53,14 @@ public sealed class MainJobTests(RedisServerFixture redis)
         var (exitCode, output, _) = await MainJob.RunAsync(["--users", "1", "--requests", "10"], pathVariable: PathWithoutRedis);
 
         exitCode.ShouldBe(0);
-        output.ShouldContain("Garnet serves at 127.0.0.1:");
+        output.ShouldContain("Started Garnet at 127.0.0.1:");
         output.ShouldContain("without the lock");
         output.ShouldContain("409 RegistrationInProgress");
         output.ShouldContain("locks left behind");
+
+        const string LockedFile = "samples/UserRegistration/RegisterUser.cs";
+        output.TrimEnd().Split('\n')[^1].ShouldContain(LockedFile);
+        RepositoryRoot.Read(LockedFile).ShouldContain("[Locked(");
     }
 
     [Fact]
@@ -65,7 +69,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
         var bad = await MainJob.RunAsync(["--servers", "none"]);
         bad.ExitCode.ShouldBe(2);
         bad.Output.ShouldBe("");
-        bad.Errors.ShouldContain("--servers must be a whole number");
+        bad.Errors.ShouldContain("--servers must be an integer");
 
         var help = await MainJob.RunAsync(["--help"]);
         help.ExitCode.ShouldBe(0);
@@ -82,7 +86,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
 
         exitCode.ShouldBe(1);
         output.ShouldBe("");
-        error.ShouldContain($"There is no Redis to be used at {stopped.Endpoint}");
+        error.ShouldContain($"Cannot connect to Redis at {stopped.Endpoint}");
     }
 
     [Fact]

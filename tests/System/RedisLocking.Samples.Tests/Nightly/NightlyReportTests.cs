@@ -32,7 +32,7 @@ public sealed class NightlyReportTests
         time.Advance(TimeSpan.FromHours(3));
 
         await Eventually.BecomesTrueAsync(() => log.Count("next due at 2030-01-02 02:00:00Z") == Instances, "all instances wait for the next night");
-        log.Count("Wrote the report of 2030-01-01 02:00:00Z").ShouldBe(1);
+        log.Count("Wrote the report for 2030-01-01 02:00:00Z").ShouldBe(1);
         await Task.WhenAll(instances.Select(instance => instance.StopAsync()));
     }
 }
