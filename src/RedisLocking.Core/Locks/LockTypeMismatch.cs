@@ -10,5 +10,5 @@ internal static class LockTypeMismatch
     /// <param name="heldAs">The lock type that is held, with its article, such as "a mutex".</param>
     /// <param name="requestedAs">The lock type that was requested, with its article.</param>
     public static LockUnavailableException CreateException(LockName name, string heldAs, string requestedAs) =>
-        new(name, $"Lock '{name}' is held as {heldAs} and was asked for as {requestedAs}: a name stands for one kind of lock.") { IsOtherKind = true };
+        new(name, $"Lock '{name}' is held as {heldAs} but was requested as {requestedAs}. Use a different name for each lock type.") { IsOtherKind = true };
 }

@@ -15,7 +15,7 @@ internal static class LockKindDescription
     public static string Describe(this InMemoryLockKind kind) => kind switch
     {
         InMemoryLockKind.Mutex => "a mutex",
-        InMemoryLockKind.ReadWrite => "a readers-writer lock",
+        InMemoryLockKind.ReadWrite => "a reader-writer lock",
         InMemoryLockKind.Semaphore => "a semaphore",
         _ => "an election",
     };

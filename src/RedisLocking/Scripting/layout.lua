@@ -36,7 +36,7 @@ local function kind_of(id)
 end
 
 local function other_kind(lock, asked)
-  local kinds = { r = 'a readers-writer lock', s = 'a semaphore', e = 'an election' }
+  local kinds = { r = 'a reader-writer lock', s = 'a semaphore', e = 'an election' }
   kinds.w, kinds.u = kinds.r, kinds.r
 
   local type = redis.call('TYPE', lock).ok
@@ -50,7 +50,7 @@ local function other_kind(lock, asked)
   if not held then
     return { err = 'LOCK holds what this version did not write' }
   end
-  return { err = 'LOCK KIND is held as ' .. held .. ' and was asked for as ' .. (kinds[asked] or 'a mutex') .. ': a name stands for one kind of lock' }
+  return { err = 'LOCK KIND is held as ' .. held .. ' but was requested as ' .. (kinds[asked] or 'a mutex') .. '. Use a different name for each lock type' }
 end
 
 local function layout_error(value, lock)

@@ -90,7 +90,7 @@ public abstract partial class ElectionContract<TFixture>
             foreach (var call in calls)
             {
                 (await Should.ThrowAsync<LockUnavailableException>(call))
-                    .Message.ShouldContain("'billing' is held as a mutex and was asked for as an election: a name stands for one kind of lock");
+                    .Message.ShouldContain("'billing' is held as a mutex but was requested as an election. Use a different name for each lock type");
             }
         }
     }
@@ -103,13 +103,13 @@ public abstract partial class ElectionContract<TFixture>
         foreach (var locks in new[] { Locks, OtherLocks })
         {
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").TryAcquireAsync().WithTestTimeout()))
-                .Message.ShouldContain("is held as an election and was asked for as a mutex");
+                .Message.ShouldContain("is held as an election but was requested as a mutex");
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("billing").AcquireAsync(LongWait).WithTestTimeout()))
                 .Message.ShouldContain("is held as an election");
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.WriteLock("billing").TryAcquireAsync().WithTestTimeout()))
-                .Message.ShouldContain("is held as an election and was asked for as a readers-writer lock");
+                .Message.ShouldContain("is held as an election but was requested as a reader-writer lock");
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.Semaphore("billing", 3).TryAcquireAsync().WithTestTimeout()))
-                .Message.ShouldContain("is held as an election and was asked for as a semaphore");
+                .Message.ShouldContain("is held as an election but was requested as a semaphore");
         }
 
         leadership.ThrowIfLost();

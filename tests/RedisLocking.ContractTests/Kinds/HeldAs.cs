@@ -14,13 +14,13 @@ public static class HeldAsExtensions
     /// <summary>Gets pairs of held and requested kinds, with the expected text of the error message.</summary>
     public static TheoryData<HeldAs, HeldAs, string> MismatchedKinds => new()
     {
-        { HeldAs.Mutex, HeldAs.Reader, "is held as a mutex and was asked for as a readers-writer lock" },
-        { HeldAs.Mutex, HeldAs.Writer, "is held as a mutex and was asked for as a readers-writer lock" },
-        { HeldAs.Mutex, HeldAs.Permit, "is held as a mutex and was asked for as a semaphore" },
-        { HeldAs.Reader, HeldAs.Mutex, "is held as a readers-writer lock and was asked for as a mutex" },
-        { HeldAs.Writer, HeldAs.Permit, "is held as a readers-writer lock and was asked for as a semaphore" },
-        { HeldAs.Permit, HeldAs.Mutex, "is held as a semaphore and was asked for as a mutex" },
-        { HeldAs.Permit, HeldAs.Reader, "is held as a semaphore and was asked for as a readers-writer lock" },
+        { HeldAs.Mutex, HeldAs.Reader, "is held as a mutex but was requested as a reader-writer lock" },
+        { HeldAs.Mutex, HeldAs.Writer, "is held as a mutex but was requested as a reader-writer lock" },
+        { HeldAs.Mutex, HeldAs.Permit, "is held as a mutex but was requested as a semaphore" },
+        { HeldAs.Reader, HeldAs.Mutex, "is held as a reader-writer lock but was requested as a mutex" },
+        { HeldAs.Writer, HeldAs.Permit, "is held as a reader-writer lock but was requested as a semaphore" },
+        { HeldAs.Permit, HeldAs.Mutex, "is held as a semaphore but was requested as a mutex" },
+        { HeldAs.Permit, HeldAs.Reader, "is held as a semaphore but was requested as a reader-writer lock" },
     };
 
     /// <summary>Returns a lock of the specified kind.</summary>

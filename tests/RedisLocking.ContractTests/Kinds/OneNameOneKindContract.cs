@@ -21,7 +21,7 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
             var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").AcquireAsync(LongWait).WithTestTimeout());
 
             immediate.Name.ShouldBe(new LockName("order:42"));
-            immediate.Message.ShouldContain($"'order:42' {expectedMessage}: a name stands for one kind of lock");
+            immediate.Message.ShouldContain($"'order:42' {expectedMessage}. Use a different name for each lock type");
             waited.Message.ShouldContain(expectedMessage);
             immediate.IsOtherKind.ShouldBeTrue();
             waited.IsOtherKind.ShouldBeTrue();

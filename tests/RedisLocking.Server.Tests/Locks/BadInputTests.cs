@@ -217,14 +217,14 @@ public sealed class BadInputTests(RedisServerFixture redis)
         foreach (var (response, requestedKind) in new[]
                  {
                      (await service.Http.PostAsync("/v1/locks/a", new { permits = 2 }), "a semaphore"),
-                     (await service.Http.PostAsync("/v1/locks/a", new { mode = "read", wait = "50s" }), "a readers-writer lock"),
+                     (await service.Http.PostAsync("/v1/locks/a", new { mode = "read", wait = "50s" }), "a reader-writer lock"),
                      (await service.Http.PostAsync("/v1/elections/a", new { value = "me" }), "an election"),
                      (await service.Http.GetAsync("/v1/elections/a"), "an election"),
                  })
         {
             response.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
             response.Problem.ShouldBe("other-kind");
-            response["detail"].ShouldBe($"Lock 'a' is held as a mutex and was asked for as {requestedKind}: a name stands for one kind of lock.");
+            response["detail"].ShouldBe($"Lock 'a' is held as a mutex but was requested as {requestedKind}. Use a different name for each lock type.");
         }
     }
 }

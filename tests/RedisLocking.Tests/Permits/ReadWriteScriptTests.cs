@@ -292,7 +292,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Theory]
-    [InlineData("v1/machine/1/zzz/1", "the lock is held as a mutex and was asked for as a readers-writer lock")]
+    [InlineData("v1/machine/1/zzz/1", "the lock is held as a mutex but was requested as a reader-writer lock")]
     [InlineData("foreign text", "the lock holds what this version did not write")]
     public async Task Acquire_fails_and_changes_nothing_when_the_key_is_a_mutex_or_a_foreign_string(string value, string message)
     {

@@ -193,9 +193,9 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.AcquireAsync(PermitId(1, of: 2));
 
         (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(PermitStore.CreateLeaseId("aaa", "1r")))).Message
-            .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
+            .ShouldBe("the lock is held as a semaphore but was requested as a reader-writer lock. Use a different name for each lock type");
         (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.CreateLeaseId("aaa", "1w")))).Message
-            .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
+            .ShouldBe("the lock is held as a semaphore but was requested as a reader-writer lock. Use a different name for each lock type");
 
         (await _store.GetHoldersAsync()).ShouldBe([PermitId(1, of: 2)]);
     }

@@ -73,7 +73,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         rejected.ExitCode.ShouldBe(ExitStatus.Usage);
         rejected.Error.ShouldBe(
-            "redislock: Lock 'report' is held as a mutex and was asked for as a readers-writer lock: a name stands for one kind of lock.\n");
+            "redislock: Lock 'report' is held as a mutex but was requested as a reader-writer lock. Use a different name for each lock type.\n");
     }
 
     [Fact]
