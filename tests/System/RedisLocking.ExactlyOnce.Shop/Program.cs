@@ -1,7 +1,13 @@
 using RedisLocking.ExactlyOnce.Shop;
 
-// Registers users in a database that has no unique index. The crash matrix runs this application as a separate process.
+// Registers users in a database that has no unique index, or charges orders if a gateway is specified. The tests run it as a separate process.
 var builder = WebApplication.CreateSlimBuilder(args);
+if (builder.Configuration["Gateway"] is { } gateway)
+{
+    await PaymentShop.RunAsync(builder, new Uri(gateway));
+    return;
+}
+
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;
 

@@ -20,6 +20,11 @@ internal sealed class ShopServer : IAsyncDisposable
 
     public ServerProcess Process { get; }
 
+    public HttpClient Http => _http;
+
+    /// <summary>Gets a value indicating whether a request is blocked at its stop point.</summary>
+    public bool HasStoppedRequest => File.Exists(StopFile);
+
     private string StopFile => Path.Combine(_directory, RequestStop.FileName);
 
     public async Task WaitUntilStartedAsync()
@@ -51,7 +56,7 @@ internal sealed class ShopServer : IAsyncDisposable
         var result = SendAsync(registration, point);
         await Eventually.BecomesTrueAsync(HasReachedAsync, $"a request is at the point {point}", MaxWait);
         Process.Pause();
-        File.Delete(StopFile);
+        ContinueRequest();
         return (registration, result);
 
         // On a busy machine, a request can lose its short lease before it reaches the stop point. A new request then replaces it.
@@ -64,9 +69,12 @@ internal sealed class ShopServer : IAsyncDisposable
                 result = SendAsync(registration, point);
             }
 
-            return File.Exists(StopFile);
+            return HasStoppedRequest;
         }
     }
+
+    /// <summary>Unblocks the request that is at its stop point, if any.</summary>
+    public void ContinueRequest() => File.Delete(StopFile);
 
     public async Task<User[]> FindUsersAsync(Registration registration) => (await _http.GetFromJsonAsync<User[]>($"/users?email={registration.Email}"))!;
 

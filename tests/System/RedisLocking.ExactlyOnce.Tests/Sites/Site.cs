@@ -16,7 +16,7 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     protected virtual string AssemblyPath => typeof(User).Assembly.Location;
 
-    public async ValueTask InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         _redis = DisposeAfterTests(await RedisServer.StartAsync());
         var connectionString = await StartDatabaseAsync();
@@ -44,6 +44,8 @@ public abstract class Site(Database database) : IAsyncLifetime
     }
 
     internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Any();
+
+    internal Task DeleteLockAsync(string name) => _redis.CliAsync("DEL", $"locks:{{{name}}}");
 
     internal Task WaitUntilLocksAreFreeAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have expired or been released");
 
