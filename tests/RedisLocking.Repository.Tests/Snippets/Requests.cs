@@ -44,6 +44,24 @@ internal static class Requests
     }
     #endregion
 
+    public sealed class WrapExceptions<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
+        where TRequest : notnull
+    {
+        public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await next(cancellationToken);
+            }
+            #region mediatr-exception-filter
+            catch (Exception exception) when (exception is not LockException)
+            #endregion
+            {
+                throw new InvalidOperationException($"{typeof(TRequest).Name} failed.", exception);
+            }
+        }
+    }
+
     public sealed class SaveUser(IUsers users) : IRequestPostProcessor<RegisterUser, Guid?>
     {
         public Task Process(RegisterUser request, Guid? response, CancellationToken cancellationToken) => users.SaveAsync(cancellationToken);
