@@ -19,7 +19,7 @@ internal static class PermitScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArgumentCount: 6,
-        Acquire: RedisScript.LoadWithFastPath(holdOff, "Permits/acquire.lua", "Permits/acquire-fast.lua"),
+        Acquire: RedisScript.LoadWithFastPath(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua", "Permits/acquire-batch.lua"),
         Release: RedisScript.LoadWithFastPath(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
         Renew: RedisScript.Load("Permits/renew.lua").Unflagged(),
         Extend: RedisScript.Load("Permits/extend.lua"),

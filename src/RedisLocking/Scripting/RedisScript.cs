@@ -138,8 +138,8 @@ internal sealed class RedisScript
     /// Without a hold-off, the flag for undeclared keys is omitted, because the script rarely accesses such a key, for example for a lease in a
     /// session.
     /// </remarks>
-    public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
-        holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);
+    public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, params ReadOnlySpan<string> fastPathFiles) =>
+        holdOff is null ? Load(file, fastPathFiles).Unflagged() : LoadGranting(holdOff, file);
 
     private static CallPriority GetPriority(string operation, List<ScriptFile> files) => operation switch
     {

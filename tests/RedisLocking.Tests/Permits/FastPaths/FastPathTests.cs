@@ -70,7 +70,11 @@ public sealed class FastPathTests(RedisServerFixture redis)
         await store.AcquireAsync(ids[0]);
 
         foreach (var batch in new[] { ids[1..2], ids[2..7], ids[7..] })
-            await RunAloneAsync("Permits/acquire-fast.lua", ["60000", "1", "1000", "wake:", "1", "3000"], batch);
+        {
+            var file = batch.Length == 1 ? "Permits/acquire-single.lua" : "Permits/acquire-batch.lua";
+            await RunAloneAsync(file, ["60000", "1", "1000", "wake:", "1", "3000"], batch);
+        }
+
         await RunAloneAsync("Permits/release-single.lua", ["1000", "wake:"], ids[..1]);
 
         (await store.GetHoldersAsync()).ShouldBe(ids[1..], ignoreOrder: true);
