@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Logging;
 
@@ -124,10 +123,6 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             return isTruncated ? captured.WithoutBody : response;
         }
         catch (Exception failure) when ((failure is OperationCanceledException or LockLostException) && (lifetime.IsLost || lifetime.IsAborted))
-        {
-            return null;
-        }
-        catch (Exception failure) when (lifetime.IsLost && WrappedCancellation.IsCauseOf(failure))
         {
             return null;
         }

@@ -24,14 +24,10 @@ public sealed class WrappedExceptionTests
     }
 
     [Theory]
-    [InlineData(false, ApplicationStatus)]
-    [InlineData(true, StatusCodes.Status503ServiceUnavailable)]
-    public async Task Wrapped_cancellation_returns_503_only_if_the_idempotency_lock_was_lost(bool losesKey, int status) =>
-        (await GetStatusAsync(new OperationCanceledException(), losesKey)).ShouldBe(status);
-
-    [Fact]
-    public async Task Failure_that_is_aggregated_with_a_cancellation_reaches_the_application() =>
-        (await GetStatusAsync(new AggregateException(new OperationCanceledException(), new FormatException()), losesKey: true)).ShouldBe(ApplicationStatus);
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Application_chooses_the_response_if_its_idempotent_endpoint_wraps_a_cancellation(bool losesKey) =>
+        (await GetStatusAsync(new OperationCanceledException(), losesKey)).ShouldBe(ApplicationStatus);
 
     private static async Task<int> GetStatusAsync(Exception cause, bool losesKey)
     {

@@ -6,7 +6,7 @@ internal static class WrappedCancellation
     /// <summary>Determines whether the exception is a cancellation, or has one as its only cause.</summary>
     /// <param name="failure">The exception.</param>
     /// <param name="preserved">An exception that isn't unwrapped, or null. Lock exceptions are never unwrapped.</param>
-    public static bool IsCauseOf(Exception failure, Exception? preserved = null)
+    public static bool IsCauseOf(Exception failure, Exception? preserved)
     {
         for (var current = failure; current is not null; current = current.InnerException)
         {
