@@ -38,7 +38,7 @@ describe() {
     Cli.Tests) echo '3 min|redislock as a process' ;;
     Samples.Tests) echo '3 min|the samples as processes' ;;
     Server.Tests) echo '2 min|the service, its dashboard and generated clients' ;;
-    ExactlyOnce.Tests) echo '2 min|servers that are stopped or killed during a registration' ;;
+    ExactlyOnce.Tests) echo '4 min|servers that are paused or killed during a registration or a payment' ;;
     Chart.Tests) echo '2 min|the rendered Helm chart' ;;
     Analyzers.Tests) echo '2 min|the analyzers' ;;
     AspNetCore.Tests) echo '1 min|endpoints on multiple application instances and in a browser' ;;
