@@ -5,7 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Overview;
 
 /// <summary>Tests the overview while a scan of the store takes longer than a request waits for it.</summary>
-[Tier.Unit]
+[Tier.System]
 public sealed class SlowScanTests
 {
     [Fact]
