@@ -23,6 +23,10 @@ internal sealed partial class NameGuard(ServiceClient client)
         LockName name, HttpRequestMessage request, TimeSpan timeout, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken)
     {
+        // The HTTP client resolves this segment, and the resulting 404 would be reported as a free lock.
+        if (name.Value == "..")
+            throw CommandException.Usage("the name '..' cannot be sent to the lock service in a URL. Use another name, or use --redis.");
+
         // If a proxy might change the name, verify it in advance: the "held" and "free" responses don't contain it, and a forced release can't be undone.
         if (FragileNameRegex().IsMatch(name.Value) && !_verified.ContainsKey(name))
         {

@@ -21,6 +21,18 @@ public sealed class ServiceOnRedisTests
     }
 
     [Fact]
+    public async Task Name_that_a_URL_cannot_contain_is_rejected_instead_of_reported_as_free()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
+
+        var result = await service.RunAsync("break", "..", "--yes");
+
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
+        result.Error.ShouldContain("cannot be sent to the lock service");
+    }
+
+    [Fact]
     public async Task Run_exits_with_69_when_the_service_has_lost_Redis()
     {
         await using var redis = await RedisServer.StartAsync();
