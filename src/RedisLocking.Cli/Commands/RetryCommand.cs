@@ -21,7 +21,7 @@ internal sealed class RetryCommand
     {
         var status = await backend.ReadAsync(name, CancellationToken.None).ConfigureAwait(false);
         if (status.LastStarted is not { } occurrence)
-            throw CreateRejection($"job '{name}' has never started. Check its name with 'redislock jobs'.");
+            throw CreateRejection($"job '{name}' has no occurrence to retry, because it hasn't started yet or doesn't exist. See 'redislock jobs'.");
 
         var time = JobTable.FormatTime(occurrence);
         var reason = await backend.RetryAsync(name, occurrence, status.Attempts).ConfigureAwait(false);

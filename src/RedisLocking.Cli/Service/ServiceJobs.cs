@@ -122,6 +122,6 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
             return client.CreateResponseException(name, response, problem);
 
         return CommandException.Usage(
-            $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.");
+            $"the lock service at {client.Address} does not support jobs. Upgrade all of its instances, or use --redis.");
     }
 }

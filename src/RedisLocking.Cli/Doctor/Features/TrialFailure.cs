@@ -33,6 +33,6 @@ internal static class TrialFailure
                 return Verdict.Failed(Sentence.From($"{phrase}, so writes are rejected"), advice);
         }
 
-        return Verdict.Failed(Sentence.From(message), "Check the server log. docs/redis.md lists the supported servers and settings.");
+        return Verdict.Failed(Sentence.From(message), "Check the server log. docs/operations/redis.md lists the supported servers and settings.");
     }
 }

@@ -78,7 +78,7 @@ public sealed class CronFaultTests
 
     [Theory]
     [InlineData(false, "Check the clocks and the time zone.")]
-    [InlineData(true, "--cron needs a lock service that supports jobs")]
+    [InlineData(true, "does not support jobs")]
     public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isServiceOutdated, string expectedError)
     {
         await using var service = new ScriptedService(_ => isServiceOutdated ? new Response(404) : CreateStatusResponse(_due.AddDays(-1)));
