@@ -63,7 +63,13 @@ internal sealed class Peer : IAsyncDisposable
             await server.CliAsync("SCRIPT", "LOAD", script.Text);
         var network = TcpProxy.Start(server.Port);
         var measured = new Measurements();
-        var options = new RedisLockOptions { ConnectionString = network.Endpoint, KeyPrefix = prefix, OperationDeadline = Deadline, UsesRecommendedDefaults = true };
+        var options = new RedisLockOptions
+        {
+            ConnectionString = network.Endpoint,
+            KeyPrefix = prefix,
+            OperationDeadline = Deadline,
+            UsesRecommendedDefaults = true,
+        };
         configure?.Invoke(options);
         var locks = new RedisLockProvider(options, time, meterFactory: measured);
         var leaseId = await locks.WarmUpAsync();
