@@ -9,7 +9,7 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Calls the lock service, and classifies failures as usage errors, service errors or unknown results.</summary>
 internal sealed class ServiceClient : IDisposable
 {
-    /// <summary>The lock name that an error message shows if the request isn't for a named lock.</summary>
+    /// <summary>The placeholder for a request that isn't for a named lock. Error messages omit it.</summary>
     public const string AnyLock = "*";
 
     private readonly HttpClient _http;
@@ -117,8 +117,11 @@ internal sealed class ServiceClient : IDisposable
         }
     }
 
-    public LockUnavailableException CreateUnavailableException(LockName name, string description, Exception? innerException = null) =>
-        new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {description.TrimEnd('.')}.", innerException);
+    public LockUnavailableException CreateUnavailableException(LockName name, string description, Exception? innerException = null)
+    {
+        var subject = name.Value == AnyLock ? "The lock service" : $"Lock '{name}' is unavailable: the lock service";
+        return new(name, $"{subject} at {Address} {description.TrimEnd('.')}.", innerException);
+    }
 
     /// <summary>
     /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.

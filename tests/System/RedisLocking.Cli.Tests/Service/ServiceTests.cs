@@ -181,6 +181,20 @@ public sealed class ServiceTests : IAsyncLifetime
         result.Error.ShouldContain("http://127.0.0.1:1/ could not be reached");
     }
 
+    [Theory]
+    [InlineData("jobs")]
+    [InlineData("list")]
+    public async Task Listing_reports_an_unreachable_service_without_a_lock_name(string command)
+    {
+        var address = $"http://127.0.0.1:{LoopbackPort.Pick()}/";
+        await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = address }, command);
+
+        var result = await run.WaitForExitAsync();
+
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
+        result.Error.ShouldStartWith($"redislock: The lock service at {address} could not be reached");
+    }
+
     [Fact]
     public async Task Missing_or_insufficient_API_key_exits_with_77()
     {
