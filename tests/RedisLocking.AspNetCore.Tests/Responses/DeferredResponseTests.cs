@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Hosting;
@@ -17,95 +16,10 @@ namespace RedisLocking.AspNetCore.Tests.Responses;
 [Tier.Unit]
 public sealed class DeferredResponseTests
 {
-    private const int LargeLength = 300_000;
-
     private static readonly string[] HttpVersions = ["1.1", "2.0"];
 
-    private static readonly byte[] LargeBytes = [.. Enumerable.Range(0, LargeLength).Select(index => (byte)('a' + (index % 26)))];
-
-    public static TheoryData<string, string> Writers => new(Handlers.Keys.SelectMany(writer => HttpVersions.Select(version => (writer, version))));
-
-    private static Dictionary<string, RequestDelegate> Handlers { get; } = new()
-    {
-        ["json"] = context => context.Response.WriteAsJsonAsync(new { name = "ann" }),
-        ["text"] = context => Results.Text("some text").ExecuteAsync(context),
-        ["bytes"] = context => Results.Bytes(LargeBytes).ExecuteAsync(context),
-        ["small bytes"] = context => Results.Bytes(LargeBytes[..100]).ExecuteAsync(context),
-        ["created"] = context => Results.Created("/there", new { name = "ann" }).ExecuteAsync(context),
-        ["no content"] = context => Results.NoContent().ExecuteAsync(context),
-        ["no content, started"] = context =>
-        {
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-            return context.Response.StartAsync();
-        },
-        ["length of zero, flushed"] = async context =>
-        {
-            context.Response.ContentLength = 0;
-            await context.Response.StartAsync();
-            await context.Response.Body.FlushAsync();
-        },
-        ["length, one write to the stream"] = async context =>
-        {
-            context.Response.ContentLength = 9;
-            await context.Response.Body.WriteAsync("some text"u8.ToArray());
-            await context.Response.Body.FlushAsync();
-        },
-        ["length, two writes to the pipe"] = async context =>
-        {
-            context.Response.ContentLength = 9;
-            await context.Response.BodyWriter.WriteAsync("some "u8.ToArray());
-            await context.Response.BodyWriter.WriteAsync("text"u8.ToArray());
-        },
-        ["length, large, to the pipe"] = async context =>
-        {
-            context.Response.ContentLength = LargeLength;
-            await context.Response.BodyWriter.WriteAsync(LargeBytes);
-            await context.Response.BodyWriter.CompleteAsync();
-        },
-        ["length, large, one piece of the pipe"] = async context =>
-        {
-            context.Response.ContentLength = LargeLength;
-            LargeBytes.CopyTo(context.Response.BodyWriter.GetMemory(LargeLength));
-            context.Response.BodyWriter.Advance(LargeLength);
-            await context.Response.BodyWriter.FlushAsync();
-        },
-        ["length, large, synchronously"] = context =>
-        {
-            context.Features.Get<IHttpBodyControlFeature>()!.AllowSynchronousIO = true;
-            context.Response.ContentLength = LargeLength;
-            context.Response.Body.Write(LargeBytes);
-            context.Response.Body.Flush();
-            return Task.CompletedTask;
-        },
-        ["length, with BeginWrite"] = async context =>
-        {
-            context.Response.ContentLength = 9;
-            await Task.Factory.FromAsync(context.Response.Body.BeginWrite, context.Response.Body.EndWrite, "some text"u8.ToArray(), 0, 9, state: null);
-        },
-        ["flushed without a length"] = async context =>
-        {
-            await context.Response.WriteAsync("some ");
-            await context.Response.Body.FlushAsync();
-            await context.Response.WriteAsync("text");
-            await context.Response.Body.FlushAsync();
-        },
-        ["completed explicitly"] = async context =>
-        {
-            await context.Response.WriteAsync("some text");
-            await context.Response.CompleteAsync();
-        },
-        ["file of known length"] = async context =>
-        {
-            var file = await CreateLargeFileAsync(context.Response);
-            context.Response.ContentLength = LargeLength;
-            await context.Response.SendFileAsync(file);
-        },
-        ["file of unknown length"] = async context =>
-        {
-            var file = await CreateLargeFileAsync(context.Response);
-            await context.Response.SendFileAsync(file);
-        },
-    };
+    public static TheoryData<string, string> Writers =>
+        new(ResponseWriters.Handlers.Keys.SelectMany(writer => HttpVersions.Select(version => (writer, version))));
 
     [Theory]
     [Tier.System]
@@ -227,13 +141,13 @@ public sealed class DeferredResponseTests
                         pipeline.UseLocking().UseResponseCompression();
                     else
                         pipeline.UseResponseCompression().UseLocking();
-                    pipeline.MapGet("/", Handlers["bytes"]).RequireLock("a");
+                    pipeline.MapGet("/", ResponseWriters.Handlers["bytes"]).RequireLock("a");
                 },
                 services => services.AddLocking().AddResponseCompression(o => o.MimeTypes = ["application/octet-stream"]),
                 onKestrel: true);
             using var http = new HttpClient(new HttpClientHandler { AutomaticDecompression = DecompressionMethods.All }) { BaseAddress = app.Address };
 
-            (await http.GetByteArrayAsync("")).ShouldBe(LargeBytes);
+            (await http.GetByteArrayAsync("")).ShouldBe(ResponseWriters.LargeBytes);
             app.Locks.Released.ShouldBe(1);
         }
     }
@@ -248,7 +162,7 @@ public sealed class DeferredResponseTests
     private static Task<TestApp> StartAsync(string writer, string version, bool locked) => TestApp.StartAsync(
         app =>
         {
-            var endpoint = app.MapMethods("/", ["GET", "HEAD"], Handlers[writer]);
+            var endpoint = app.MapMethods("/", ["GET", "HEAD"], ResponseWriters.Handlers[writer]);
             if (locked)
                 endpoint.RequireLock("a");
         },
@@ -262,18 +176,5 @@ public sealed class DeferredResponseTests
         using var response = await http.SendAsync(request);
         response.Headers.Date = null;
         return (response.StatusCode, response.Headers.ToString() + response.Content.Headers, await response.Content.ReadAsStringAsync());
-    }
-
-    /// <summary>Writes <see cref="LargeBytes"/> to a temporary file that is deleted when the response completes, and returns its path.</summary>
-    private static async Task<string> CreateLargeFileAsync(HttpResponse response)
-    {
-        var file = Path.GetTempFileName();
-        await File.WriteAllBytesAsync(file, LargeBytes);
-        response.OnCompleted(() =>
-        {
-            File.Delete(file);
-            return Task.CompletedTask;
-        });
-        return file;
     }
 }

@@ -66,6 +66,12 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
+    // The base implementation writes synchronously, which the server rejects once the response is forwarded.
+    public override IAsyncResult BeginWrite(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
+        TaskToAsyncResult.Begin(WriteAsync(buffer, offset, count, CancellationToken.None), callback, state);
+
+    public override void EndWrite(IAsyncResult asyncResult) => TaskToAsyncResult.End(asyncResult);
+
     public override async Task FlushAsync(CancellationToken cancellationToken)
     {
         await head.StartAsync().ConfigureAwait(false);
