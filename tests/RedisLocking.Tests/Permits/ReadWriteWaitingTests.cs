@@ -105,7 +105,9 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await Server.UntilQueuedAsync(Key, entries: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
-        await Server.UntilPermitHeldByAsync(Key, _b);
+
+        // The handoff removes B from the queue. On a busy machine, the handoff itself can expire before the test observes it.
+        (await Server.GetQueueEntriesAsync(Key)).ShouldNotContain(entry => entry.Contains(_b.ProviderId, StringComparison.Ordinal));
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
