@@ -8,6 +8,7 @@ internal static class LogEventIds
     public const int CanceledWhileWaiting = 5;
     public const int ResponseNotStored = 9;
     public const int ResponseOutdated = 10;
+    public const int ResponseUnreadable = 12;
     public const int ResponseTruncated = 14;
     public const int ResponseWithdrawn = 16;
     public const int IndistinguishableEndpoints = 17;

@@ -34,6 +34,18 @@ public sealed class ListTests
     }
 
     [Fact]
+    public async Task A_form_key_without_indexes_locks_the_elements_of_nested_lists()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", ([FromForm] Shipment shipment) => "ran").RequireLock("order:{form:parcels.ids}").DisableAntiforgery());
+        using var form = new FormUrlEncodedContent([new("parcels[0].ids[0]", "7"), new("parcels[0].ids[1]", "8"), new("parcels[1].ids[0]", "9")]);
+
+        await app.Http.PostAsync("", form).ReadTextAsync();
+
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["order:7", "order:8", "order:9"]);
+    }
+
+    [Fact]
     public async Task A_list_of_more_than_500_values_is_rejected_and_not_run_without_locks()
     {
         await using var app = await StartAsync();
@@ -84,4 +96,8 @@ public sealed class ListTests
     });
 
     public sealed record Batch(IReadOnlyList<int> Ids, int Coupon);
+
+    public sealed record Shipment(IReadOnlyList<Parcel> Parcels);
+
+    public sealed record Parcel(IReadOnlyList<int> Ids);
 }

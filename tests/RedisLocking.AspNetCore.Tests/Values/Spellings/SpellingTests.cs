@@ -17,6 +17,22 @@ public sealed class SpellingTests
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
 
+    [Theory]
+    [InlineData("range(1,9)", "07", "7")]
+    [InlineData("decimal", "1.50", "1.5")]
+    [InlineData("double", "1.50", "1.5")]
+    [InlineData("guid", "5F0C1A523F0E4F6B9D8E0A4B3A3A7C11", Id)]
+    [InlineData("bool", "True", "true")]
+    [InlineData("alpha", "True", "True")]
+    public async Task Route_constraint_determines_the_name_if_the_handler_has_no_parameter(string constraint, string value, string expectedName)
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost($"{{id:{constraint}}}", (ILockLease lease) => lease.Name.Value).RequireLock("{id}"));
+
+        using var response = await app.Http.PostAsync(value, content: null);
+
+        (await response.Content.ReadAsStringAsync()).ShouldBe(expectedName);
+    }
+
     // The first expected lock is the canonical name. A second one is the legacy name, which contains the value as it was sent, as before version 0.4.
     [Theory]
     [InlineData("int/7", "7")]
