@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using RedisLocking.AspNetCore.Responses;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -10,7 +11,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="maxBytes">The maximum size of a buffered body, in bytes.</param>
 /// <param name="onStream">A callback that is invoked when the response switches to streaming. It can throw to prevent the forwarding.</param>
 internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream)
-    : Stream
+    : WriteOnlyStream
 {
     private const string EventStreamContentType = "text/event-stream";
 
@@ -30,20 +31,6 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
     public ReadOnlyMemory<byte> BufferedBytes => _buffer.GetBuffer().AsMemory(0, (int)_buffer.Length);
 
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     private bool MustForward => IsStream || _buffer.Length > maxBytes || HasEventStreamContentType;
 
     private bool IsDeclaredLengthTooLarge => response.ContentLength > maxBytes;
@@ -62,15 +49,6 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
         _buffer.Write(buffer.Span);
         await ForwardIfNeededAsync(cancellationToken).ConfigureAwait(false);
     }
-
-    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    // The base implementation writes synchronously, which the server rejects once the response is forwarded.
-    public override IAsyncResult BeginWrite(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
-        TaskToAsyncResult.Begin(WriteAsync(buffer, offset, count, CancellationToken.None), callback, state);
-
-    public override void EndWrite(IAsyncResult asyncResult) => TaskToAsyncResult.End(asyncResult);
 
     public override async Task FlushAsync(CancellationToken cancellationToken)
     {
@@ -110,18 +88,10 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
             _buffer.Write(buffer);
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
     public override void Flush()
     {
         head.StartAsync().GetAwaiter().GetResult();
         if (IsForwarded)
             inner.Stream.Flush();
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }
