@@ -18,7 +18,7 @@ RUN dotnet publish src/RedisLocking.Server --configuration Release --output /app
       ${STACKEXCHANGE_REDIS_VERSION:+-p:StackExchangeRedisVersion=$STACKEXCHANGE_REDIS_VERSION}
 
 FROM ${RUNTIME_IMAGE}
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 ARG REVISION=
 LABEL org.opencontainers.image.title="redis-locking-server" \
       org.opencontainers.image.description="An HTTP service for distributed locks with fencing tokens, backed by Redis." \
