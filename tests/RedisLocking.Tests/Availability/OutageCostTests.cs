@@ -98,7 +98,7 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Retried_large_response_is_sent_once_to_a_stalled_server()
+    public async Task Large_response_is_sent_to_a_stalled_server_once_per_deadline()
     {
         var locks = await OpenAsync();
         var body = new byte[200_000];
@@ -109,7 +109,8 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
         for (var attempt = 0; attempt < 2; attempt++)
             await Should.ThrowAsync<LockUnavailableException>(() => locks.Answers.KeepAsync(response).WithTestTimeout());
 
-        (_network.BytesToServer - bytesBefore).ShouldBeInRange(body.Length, 2 * body.Length);
+        await Eventually.BecomesTrueAsync(() => _network.BytesToServer - bytesBefore > 2 * body.Length, "the retry has sent a second copy");
+        (_network.BytesToServer - bytesBefore).ShouldBeLessThan(3 * body.Length);
         _network.PassReplies();
         (await Server.GetKeysAsync()).ShouldContain("locks:{payment}:answer");
     }
