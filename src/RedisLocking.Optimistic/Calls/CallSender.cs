@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -93,5 +94,5 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         }
     }
 
-    private bool IsOutOfTime(StoreCall call) => call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime;
+    private bool IsOutOfTime(StoreCall call) => call.Deadline - runner.Clock.Now <= GatedCall.MinAttemptTime;
 }

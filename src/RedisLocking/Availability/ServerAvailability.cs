@@ -31,12 +31,6 @@ internal sealed class ServerAvailability
     /// <summary>Gets a value indicating whether any server is unavailable or recovering. If not, a call needs to report only a failure.</summary>
     public bool HasOutage => _checkTimer is not null;
 
-    public AvailabilityState GetState(ServerId server)
-    {
-        lock (_gate)
-            return _outages.GetValueOrDefault(server)?.State ?? AvailabilityState.Available;
-    }
-
     /// <summary>Waits until the call can be sent to the server. Returns false if its deadline has passed or its caller has left.</summary>
     public ValueTask<bool> WaitAsync(ServerId server, GatedCall call)
     {

@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
@@ -62,7 +63,7 @@ internal partial class LockCoordinator
             _queueEntry!.OnJoinFailed(failure);
 
         var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsPermanent: false };
-        var canRetryImmediately = isFirstLostReply && Now < deadline - ScriptRunner.MinAttemptTime;
+        var canRetryImmediately = isFirstLostReply && Now < deadline - GatedCall.MinAttemptTime;
         if (!canRetryImmediately)
             return HandleOutage_NeedsGate(failure);
 

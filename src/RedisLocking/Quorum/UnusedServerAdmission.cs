@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Availability;
 using RedisLocking.Connections;
 using RedisLocking.Diagnostics;
 using RedisLocking.Scripting;
@@ -58,7 +59,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         var remaining = deadline - clock.Now;
         if (remaining > TimeSpan.Zero)
             await admitting.WaitAsync(remaining, clock.Provider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return admitting.IsCompleted && deadline - clock.Now > ScriptRunner.MinAttemptTime;
+        return admitting.IsCompleted && deadline - clock.Now > GatedCall.MinAttemptTime;
     }
 
     private async Task AdmitAsync()

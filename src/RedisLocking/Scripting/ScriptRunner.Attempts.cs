@@ -161,7 +161,7 @@ internal sealed partial class ScriptRunner
             connection.OnNoReply();
 
         // An attempt can stop waiting before the deadline of its call, and the network might just be slow.
-        var hasMissedDeadline = failure.InnerException is TimeoutException && GetRemaining(call.Deadline) <= MinAttemptTime;
+        var hasMissedDeadline = failure.InnerException is TimeoutException && GetRemaining(call.Deadline) <= GatedCall.MinAttemptTime;
         if (failure.IsPermanent)
             ReportReply(call);
         else

@@ -41,7 +41,7 @@ internal sealed partial class ScriptRunner
 
             // The probe is safe to retry, and the caller's script hasn't been sent.
             await PauseAfterBrokenCallAsync(change, deadline).ConfigureAwait(false);
-            if (GetRemaining(deadline) <= MinAttemptTime)
+            if (GetRemaining(deadline) <= GatedCall.MinAttemptTime)
                 return new(new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException));
         }
     }

@@ -1,4 +1,3 @@
-using RedisLocking.Availability;
 using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
@@ -18,9 +17,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// can return stale data.
     /// </summary>
     public const CommandFlags OnPrimary = CommandFlags.DemandMaster;
-
-    /// <inheritdoc cref="GatedCall.MinAttemptTime"/>
-    public static readonly TimeSpan MinAttemptTime = GatedCall.MinAttemptTime;
 
     public RedisConnection Connection => connection;
 

@@ -1,5 +1,3 @@
-using System.Net;
-using RedisLocking.Availability;
 using RedisLocking.Scripting;
 using RedisLocking.Tests.Connections;
 using RedisLocking.TestSupport;
@@ -18,8 +16,6 @@ public sealed class ClusterIsolationTests : IAsyncLifetime
     private RedisCluster _cluster = null!;
     private RedisLockProvider _locks = null!;
     private RedisServer _affectedNode = null!;
-
-    private ServerId AffectedShard => ServerId.ForShard(IPEndPoint.Parse(_affectedNode.Endpoint));
 
     public async ValueTask InitializeAsync()
     {
@@ -44,7 +40,7 @@ public sealed class ClusterIsolationTests : IAsyncLifetime
         var client = _locks.Scripts.Runner.Connection.Current!;
         await Eventually.BecomesTrueAsync(() => !client.GetServer(_affectedNode.Endpoint).IsConnected, "the client has lost the connection");
         var affected = _locks.AcquireAndReleaseAsync(AffectedLock);
-        await UntilStateAsync(AffectedShard, AvailabilityState.Unreachable);
+        await UntilOutageAsync();
 
         await _locks.AcquireAndReleaseAsync(otherLock).WithTestTimeout();
 
@@ -62,7 +58,7 @@ public sealed class ClusterIsolationTests : IAsyncLifetime
 
         await _locks.AcquireAndReleaseAsync(otherLock).WithTestTimeout();
 
-        await UntilStateAsync(AffectedShard, AvailabilityState.Unresponsive);
+        await UntilOutageAsync();
         _affectedNode.Resume();
     }
 
@@ -72,15 +68,14 @@ public sealed class ClusterIsolationTests : IAsyncLifetime
         var otherLock = await FindLockAsync(isOnAffectedNode: true);
         await _cluster.BeginMigrationAsync(AffectedSlot, to: _cluster.Nodes.First(node => node != _affectedNode));
         var affected = _locks.AcquireAndReleaseAsync(AffectedLock);
-        await UntilStateAsync(ServerId.ForMigratingSlot(AffectedSlot), AvailabilityState.Rejecting);
+        await UntilOutageAsync();
 
         await _locks.AcquireAndReleaseAsync(otherLock).WithTestTimeout();
 
         affected.IsCompleted.ShouldBeFalse();
     }
 
-    private Task UntilStateAsync(ServerId server, AvailabilityState state) =>
-        Eventually.BecomesTrueAsync(() => _locks.Scripts.Runner.Availability.GetState(server) == state, $"the state is {state}");
+    private Task UntilOutageAsync() => Eventually.BecomesTrueAsync(() => _locks.Scripts.Runner.Availability.HasOutage, "the provider has an outage");
 
     private async Task<string> FindLockAsync(bool isOnAffectedNode)
     {

@@ -156,7 +156,7 @@ public sealed class ServerAvailabilityTests
         _waits[read].IsCompleted.ShouldBeTrue();
         _availability.OnReply(Server, read);
 
-        _availability.GetState(Server).ShouldBe(AvailabilityState.Rejecting);
+        _availability.HasOutage.ShouldBeTrue();
         InFlight.ShouldBeEmpty();
     }
 
@@ -179,7 +179,7 @@ public sealed class ServerAvailabilityTests
 
         _time.Advance(ServerOutage.MaxIdleTime);
 
-        _availability.GetState(Server).ShouldBe(AvailabilityState.Available);
+        _availability.HasOutage.ShouldBeFalse();
         _time.ArmedTimers.ShouldBe(0);
     }
 

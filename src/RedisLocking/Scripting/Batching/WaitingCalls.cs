@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Availability;
 
 namespace RedisLocking.Scripting;
 
@@ -68,7 +69,7 @@ internal sealed class WaitingCalls
 
     private static void TakeLate(Queue<BatchedCall> queue, TimeSpan now, ref List<BatchedCall>? late)
     {
-        while (queue.TryPeek(out var oldest) && oldest.Deadline - ScriptRunner.MinAttemptTime <= now)
+        while (queue.TryPeek(out var oldest) && oldest.Deadline - GatedCall.MinAttemptTime <= now)
         {
             late ??= [];
             queue.Dequeue();

@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
@@ -7,7 +8,7 @@ internal static class LostReplyRetry
 {
     /// <summary>Returns whether a call that has failed might have run, and has enough time left for another attempt.</summary>
     public static bool CanRetry(StoreFailure failure, MonotonicClock clock, TimeSpan deadline) =>
-        failure.MayHaveRun && clock.Now < deadline - ScriptRunner.MinAttemptTime;
+        failure.MayHaveRun && clock.Now < deadline - GatedCall.MinAttemptTime;
 
     /// <summary>Calls <paramref name="send"/> until Redis replies or the deadline passes.</summary>
     /// <param name="send">Sends the call once. A duplicate or delayed call must be harmless.</param>

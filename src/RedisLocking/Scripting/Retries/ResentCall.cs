@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using RedisLocking.Availability;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -69,7 +70,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
                 throw;
             }
 
-            var canRetry = result.Failure is not null && !IsRejected && deadline - Now > ScriptRunner.MinAttemptTime;
+            var canRetry = result.Failure is not null && !IsRejected && deadline - Now > GatedCall.MinAttemptTime;
             if (!canRetry)
                 return result.GetReply();
         }
@@ -90,7 +91,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         if (opened.Failure is { } openFailure)
         {
             // The runner retries transient errors until the time is up. If it fails sooner, the client can't be created.
-            IsRejected = openFailure.IsPermanent || opensUntil - Now > ScriptRunner.MinAttemptTime;
+            IsRejected = openFailure.IsPermanent || opensUntil - Now > GatedCall.MinAttemptTime;
             return new(openFailure);
         }
 
@@ -118,7 +119,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
         // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
         var remaining = _waitsUntil - Now;
-        if (isReplyLostAgain && remaining > ScriptRunner.MinAttemptTime)
+        if (isReplyLostAgain && remaining > GatedCall.MinAttemptTime)
             return Task.Delay(Min(remaining, RetryPause), _runner.Clock.Provider);
         return Task.CompletedTask;
     }
