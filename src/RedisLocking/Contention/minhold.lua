@@ -3,6 +3,7 @@
 -- A process counts from the grant on its own clock. A handle can be released by any process, so it counts from its token, on this
 -- server's clock. A token that is ahead of the clock cannot make the rest longer than the whole time.
 --
+-- Priority StartedWork
 -- KEYS     of the calling script
 -- ARGV[4]  the id that replaces that of the lease. No process and no handle has it.
 -- ARGV[5]  the time in ms

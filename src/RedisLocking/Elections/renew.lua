@@ -1,6 +1,7 @@
 -- Renews the leases of up to 256 leaders. The proclaimed values outlive the locks by another TTL. A missing key is never created
 -- again, and the lock of another lease is never changed.
 --
+-- Priority StartedWork
 -- KEYS[i]    the i-th lock
 -- KEYS[n+i]  the leader's value, where n is the number of locks
 -- ARGV[1]    the TTL in ms

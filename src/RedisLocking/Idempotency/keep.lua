@@ -4,6 +4,7 @@
 -- fields writer and call say which call was the last. After the record has ended, a late copy stores its answer anew, and a
 -- request that is running then replaces it.
 --
+-- Priority StartedWork
 -- KEYS[1]  the record, as in Idempotency/record.lua
 -- ARGV[1]  the fencing token of the request's lease
 -- ARGV[2]  identifies the content of the request

@@ -2,6 +2,7 @@
 --
 -- A repeated copy finds a smaller number, and a late one finds another attempt. Both change nothing.
 --
+-- Priority StartedWork
 -- KEYS[1]  the record
 -- KEYS[2]  the lock
 -- ARGV[1]  the id of the hold

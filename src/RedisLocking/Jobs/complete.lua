@@ -4,6 +4,7 @@
 -- holder, or another attempt has begun. Before that, it records what is true. The script does not need the record of its attempt,
 -- which a failover may have lost.
 --
+-- Priority StartedWork
 -- KEYS[1]  the record
 -- KEYS[2]  the lock
 -- ARGV[1]  the id of the hold

@@ -1,6 +1,7 @@
 -- Removes an id, whatever its state: it leaves the queue, and if it was granted the lock at the same moment, the lock passes on.
 -- This is also used to sweep an id that has no holder. The call can be repeated without effect.
 --
+-- Priority Cleanup
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
 -- KEYS[3]  the last token

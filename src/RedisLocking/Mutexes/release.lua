@@ -1,6 +1,7 @@
 -- Ends up to 64 leases. A lock without waiters is deleted. A lock with the mark passes to the next waiter. One MGET and one DEL
 -- serve all locks without waiters.
 --
+-- Priority StartedWork
 -- KEYS[1]       the last token
 -- KEYS[1+i]     the i-th lock
 -- KEYS[1+n+i]   its queue, where n is the number of locks

@@ -1,5 +1,6 @@
 -- Renews up to 256 leases. A missing key is never created again, and the lock of another lease is never changed.
 --
+-- Priority StartedWork
 -- KEYS[i]    the i-th lock
 -- ARGV[1]    the TTL in ms
 -- ARGV[1+i]  the i-th lease id. If the TTLs differ, that of each lease follows the ids.

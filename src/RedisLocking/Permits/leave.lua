@@ -2,6 +2,7 @@
 -- get the lock. An upgrade that was granted becomes its reader again. This is also used to sweep an id that has no holder. The call
 -- can be repeated without effect.
 --
+-- Priority Cleanup
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
 -- KEYS[3]  the last token

@@ -1,5 +1,6 @@
 -- Ends up to 64 leases, and grants their locks to the next waiters.
 --
+-- Priority StartedWork
 -- KEYS[1]       the last token
 -- KEYS[1+i]     the i-th lock
 -- KEYS[1+n+i]   its queue, where n is the number of locks

@@ -1,5 +1,6 @@
 -- Renews up to 256 leases. A lease that was removed is never added again.
 --
+-- Priority StartedWork
 -- KEYS[i]    the i-th lock
 -- ARGV[1]    the TTL in ms
 -- ARGV[1+i]  the i-th lease id; for a reader, its upgrade is renewed while its process has not learned of the grant. If the TTLs

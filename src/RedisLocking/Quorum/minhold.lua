@@ -1,6 +1,7 @@
 -- Releases leases on one server whose MinHold has not passed: an id without a holder keeps each vote for the rest, and ends by its
 -- TTL. That id is the same on all servers, so a caller finds that one holder has the majority.
 --
+-- Priority StartedWork
 -- KEYS[i]  the i-th lock
 -- ARGV[i]  the i-th lease id, a space, the id that replaces it, a space, and the rest in ms (at least 1)
 -- Returns  one string of signed big-endian numbers of 8 bytes, one for each lock: 1 if the server had the lease, otherwise 0

@@ -1,6 +1,7 @@
 -- Ends leases on one server, and tells waiting processes that the locks may be free. The first one with a majority then gets the
 -- lock.
 --
+-- Priority StartedWork
 -- KEYS[i]    the i-th lock
 -- KEYS[n+i]  marks that a process waits for it, where n is the number of locks
 -- ARGV[1]    the channel for messages about freed locks

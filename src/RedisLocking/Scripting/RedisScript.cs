@@ -37,7 +37,7 @@ internal sealed class RedisScript
         Name = files[^1].Name;
         ChecksMembership = files.Exists(file => file.Name == "Scripting/member.lua");
         Operation = Path.GetFileNameWithoutExtension(Name);
-        Priority = GetPriority(Operation, files);
+        Priority = files.Min(file => file.Priority) ?? CallPriority.Normal;
         Text = string.Join('\n', _files.Select(file => file.Text));
         Hash = ComputeHash(Text);
         ByHash[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
@@ -58,7 +58,7 @@ internal sealed class RedisScript
     /// </summary>
     public bool IsLeave => Operation == "leave";
 
-    /// <summary>Gets the priority of the script's calls during and after an outage.</summary>
+    /// <summary>Gets the priority of the script's calls during and after an outage, which is the highest that any of its files declares.</summary>
     public CallPriority Priority { get; }
 
     public string Text { get; }
@@ -140,16 +140,6 @@ internal sealed class RedisScript
     /// </remarks>
     public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, params ReadOnlySpan<string> fastPathFiles) =>
         holdOff is null ? Load(file, fastPathFiles).Unflagged() : LoadGranting(holdOff, file);
-
-    private static CallPriority GetPriority(string operation, List<ScriptFile> files) => operation switch
-    {
-        "renew" or "release" or "minhold" or "keep" or "complete" or "cancel" => CallPriority.StartedWork,
-
-        // This variant of the leave script releases a lease.
-        "leave" when files.Exists(file => file.Name == "Contention/minhold.lua") => CallPriority.StartedWork,
-        "leave" => CallPriority.Cleanup,
-        _ => CallPriority.Normal,
-    };
 
     private List<ScriptFile> GetFilesWithoutFlag() => [.. _files.Where(file => file != UndeclaredKeysFlag)];
 
