@@ -57,7 +57,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         StoreFailure? failure;
         try
         {
-            var scriptCall = new RedisCall(acquireScript, isCluster => PrepareSend(call, isCluster), call.Deadline) { IsNeeded = call.HasCaller };
+            var scriptCall = new RedisCall(acquireScript, isCluster => PrepareSend(call, isCluster), call.Deadline) { IsNeeded = call.IsNeeded };
             var result = await runner.TryRunAsync(scriptCall, CreateArguments(call)).ConfigureAwait(false);
             failure = result.Failure;
             if (failure is null)

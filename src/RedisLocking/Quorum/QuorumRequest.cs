@@ -31,10 +31,10 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IVote
 
     public override string Argument => argument;
 
-    // Renewals and releases are sent to every server, even after a majority has responded.
-    public override bool IsNeeded => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;
-
     public override BatchedTerms Terms { get; } = kind is QuorumRequestKind.Release or QuorumRequestKind.WriteBack ? default : call.Terms;
+
+    // Renewals and releases are sent to every server, even after a majority has responded. A late vote isn't, because it could follow its release.
+    public override bool IsNeeded() => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;
 
     public override void OnReply(long reply) => counter.OnReply(this, reply);
 

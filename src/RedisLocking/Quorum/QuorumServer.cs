@@ -41,7 +41,8 @@ internal sealed class QuorumServer
         MinHolds = CreateQueue(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonArgumentCount: 0, static (_, _) => { }));
         ReleaseRetries = new ReleaseRetryQueue(Releases, host.Wheel);
 
-        BatchingQueue CreateQueue(BatchedScript script) => new(script, Runner, host.Wheel, host.Metrics, operationDeadline);
+        BatchingQueue CreateQueue(BatchedScript script) =>
+            new(script with { DiscardsUnneededCalls = true }, Runner, host.Wheel, host.Metrics, operationDeadline);
     }
 
     /// <summary>Gets the address of the server, for use in messages.</summary>

@@ -138,7 +138,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var arguments = batch.Arguments.ToArray();
         var resendDeadline = runner.Clock.Now + MaxResendTime;
         var deadline = batch.LostReply is not null && resendDeadline < batch.Deadline ? resendDeadline : batch.Deadline;
-        var call = new RedisCall(script.Script, GetKeys, deadline) { IsNeeded = batch.HasCaller };
+        var call = new RedisCall(script.Script, GetKeys, deadline) { IsNeeded = batch.IsNeeded };
         var result = await runner.TryRunAsync(call, arguments).ConfigureAwait(false);
         var canResend = script.IsResent && batch.LostReply is null;
         if (canResend && result.Failure is { } failure && LostReplyRetry.CanRetry(failure, runner.Clock, deadline))

@@ -25,19 +25,16 @@ internal abstract class BatchedCall
     public virtual BatchedTerms Terms => default;
 
     /// <summary>
-    /// Gets a value indicating whether the call still needs to be sent. If not, it's dropped without a callback, unless it times out in the queue first,
-    /// in which case <see cref="OnFailure"/> is called.
-    /// </summary>
-    public virtual bool IsNeeded => true;
-
-    /// <summary>
     /// Gets a value indicating whether the lock's value in Redis is probably just the lease ID. Scripts append a mark to the ID in some cases, for
     /// example when another process waits for the lock.
     /// </summary>
     public virtual bool IsProbablyUnmarked => false;
 
-    /// <summary>Determines whether a caller still waits for the result. If not, a call that waits for Redis to recover fails without being sent.</summary>
-    public virtual bool HasCaller() => true;
+    /// <summary>
+    /// Determines whether the result is still needed. If not, a call that waits for Redis to recover fails without being sent. See also
+    /// <see cref="BatchedScript.DiscardsUnneededCalls"/>.
+    /// </summary>
+    public virtual bool IsNeeded() => true;
 
     /// <summary>Called immediately before the call is sent. Any TTL that the call sets starts at <paramref name="now"/> or later.</summary>
     public virtual void OnSending(TimeSpan now)

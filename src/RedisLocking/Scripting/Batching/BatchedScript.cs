@@ -61,6 +61,9 @@ internal sealed record BatchedScript(
     /// </summary>
     public bool SkipsQueueDuringOutage { get; init; }
 
+    /// <summary>Gets a value indicating whether a queued call that is no longer needed is removed without a callback, instead of being sent.</summary>
+    public bool DiscardsUnneededCalls { get; init; }
+
     /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>
     public RedisKey? Session { get; init; }
 

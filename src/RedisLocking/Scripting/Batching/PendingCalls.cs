@@ -19,7 +19,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     // reported on the thread pool, which can be slower than the timer.
     private static readonly TimeSpan UnsentGracePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly WaitingCalls _waiting = new();
+    private readonly WaitingCalls _waiting = new(script.DiscardsUnneededCalls);
     private readonly List<ScriptBatch> _inFlight = [];
     private readonly Stack<ScriptBatch> _pool = new();
     private bool _hasTimer;

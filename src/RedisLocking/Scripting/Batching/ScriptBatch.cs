@@ -102,8 +102,8 @@ internal sealed class ScriptBatch
         return _script.SupportsMixedTtls || call.Terms == _calls[0].Terms;
     }
 
-    /// <summary>Determines whether any call of the batch still has a caller.</summary>
-    public bool HasCaller() => _calls.Take(Count).Any(static call => call.HasCaller());
+    /// <summary>Determines whether any call of the batch is still needed.</summary>
+    public bool IsNeeded() => _calls.Take(Count).Any(static call => call.IsNeeded());
 
     public void Add(BatchedCall call)
     {

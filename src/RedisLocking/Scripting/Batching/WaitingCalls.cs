@@ -7,7 +7,8 @@ namespace RedisLocking.Scripting;
 /// Contains the calls that are waiting to be sent, in arrival order. Calls that failed as part of a batch take precedence. Each of them is resent
 /// alone, because a script returns the actual error only if it's called for a single lock. The lock of the <see cref="BatchScheduler"/> guards this class.
 /// </summary>
-internal sealed class WaitingCalls
+/// <param name="discardsUnneededCalls">The value of <see cref="BatchedScript.DiscardsUnneededCalls"/>.</param>
+internal sealed class WaitingCalls(bool discardsUnneededCalls)
 {
     private readonly Queue<BatchedCall> _batched = new();
     private readonly Queue<BatchedCall> _unbatched = new();
@@ -78,11 +79,11 @@ internal sealed class WaitingCalls
     }
 
     /// <summary>Drops the calls at the front of the queue that are no longer needed. Returns true if a call remains.</summary>
-    private static bool SkipToNeededCall(Queue<BatchedCall> queue)
+    private bool SkipToNeededCall(Queue<BatchedCall> queue)
     {
         while (queue.TryPeek(out var first))
         {
-            if (first.IsNeeded)
+            if (!discardsUnneededCalls || first.IsNeeded())
                 return true;
             queue.Dequeue();
         }
