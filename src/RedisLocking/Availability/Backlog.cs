@@ -7,12 +7,21 @@ internal sealed class Backlog
 
     public bool IsEmpty => Array.TrueForAll(_byPriority, static calls => calls.Count == 0);
 
-    public bool Contains(CallPriority priority) => _byPriority[(int)priority].Count > 0;
+    public bool HasCallAbove(CallPriority priority) => _byPriority.Take((int)priority).Any(static calls => calls.Count > 0);
 
-    public void Add(HeldCall held) => _byPriority[(int)held.Call.Priority].AddLast(held.Node);
+    public void Add(HeldCall held)
+    {
+        // Cleanups and the retries of waiters return with a new deadline after they miss one. If the oldest were sent first, a long backlog would send
+        // only calls that expire before their replies arrive. No call starves, because each of its retries starts at the front.
+        var calls = _byPriority[(int)held.Call.Priority];
+        if (held.Call.Priority is CallPriority.Cleanup or CallPriority.WaiterRetry)
+            calls.AddFirst(held.Node);
+        else
+            calls.AddLast(held.Node);
+    }
 
     /// <summary>
-    /// Returns the calls that have enough time left for an attempt, by priority and then by arrival. The current call can be resumed during the
+    /// Returns the calls that have enough time left for an attempt, in the order in which they're sent. The current call can be resumed during the
     /// enumeration.
     /// </summary>
     public IEnumerable<HeldCall> GetSendable(TimeSpan now)

@@ -31,4 +31,7 @@ internal class GatedCall(TimeSpan deadline)
 
     /// <summary>Gets or sets the cause of the outage if the call stopped waiting without being admitted, and otherwise null.</summary>
     public string? OutageReason { get; set; }
+
+    /// <summary>Gets or sets how the last wait in a backlog has affected the call.</summary>
+    public BacklogEffect BacklogEffect { get; set; }
 }

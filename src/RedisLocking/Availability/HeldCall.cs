@@ -3,10 +3,12 @@ namespace RedisLocking.Availability;
 /// <summary>Represents a call that waits in the <see cref="Backlog"/> of an outage. Its task returns whether the call can be sent.</summary>
 internal sealed class HeldCall : TaskCompletionSource<bool>, IThreadPoolWorkItem
 {
+    private readonly TimeSpan _heldAt;
     private bool _isAdmitted;
 
-    public HeldCall(GatedCall call, ServerOutage outage)
+    public HeldCall(GatedCall call, ServerOutage outage, TimeSpan now)
     {
+        _heldAt = now;
         Call = call;
         Outage = outage;
         Node = new LinkedListNode<HeldCall>(this);
@@ -21,6 +23,8 @@ internal sealed class HeldCall : TaskCompletionSource<bool>, IThreadPoolWorkItem
     public bool IsWaiting => Node.List is not null;
 
     public ITimer? DeadlineTimer { get; set; }
+
+    public bool HasUsedMostOfItsTime(TimeSpan now) => now - _heldAt > Call.Deadline - now;
 
     /// <summary>Removes the call from the backlog, and resumes it on the thread pool.</summary>
     public void Resume(bool isAdmitted)

@@ -44,12 +44,12 @@ internal sealed class ServerAvailability
             if (isAdmitted)
                 return new(true);
 
-            var held = new HeldCall(call, outage);
+            var held = new HeldCall(call, outage, now);
             outage.Hold(held);
             if (call.Deadline > now)
                 held.DeadlineTimer = _clock.Provider.CreateTimer(_onDeadline, held, call.Deadline - now, Timeout.InfiniteTimeSpan);
             else
-                outage.Drop(held);
+                outage.Drop(held, now);
             Advance_NeedsGate(now);
             return new(held.Task);
         }
@@ -74,6 +74,13 @@ internal sealed class ServerAvailability
     /// <param name="reason">The cause, which the calls that wait in vain also report.</param>
     public void OnFailure(ServerId server, GatedCall? call, AvailabilityState state, string reason)
     {
+        var lackedTimeForReply = state == AvailabilityState.Unresponsive && call?.BacklogEffect == BacklogEffect.UsedUpTime;
+        if (lackedTimeForReply)
+        {
+            OnInconclusive(call!);
+            return;
+        }
+
         lock (_gate)
         {
             if (call is not null)
@@ -161,7 +168,7 @@ internal sealed class ServerAvailability
         lock (_gate)
         {
             if (held.IsWaiting)
-                held.Outage.Drop(held);
+                held.Outage.Drop(held, _clock.Now);
         }
     }
 }

@@ -41,8 +41,6 @@ internal sealed class ServerOutage
 
     private bool IsFailing => State is not (AvailabilityState.Available or AvailabilityState.Recovering);
 
-    private bool HasPendingStartedWork => _admittedStartedWorkCount > 0 || _backlog.Contains(CallPriority.StartedWork);
-
     /// <summary>Returns true if the call can be sent now. Otherwise, it must be passed to <see cref="Hold"/>.</summary>
     public bool TryAdmit(GatedCall call, TimeSpan now)
     {
@@ -59,8 +57,9 @@ internal sealed class ServerOutage
     public void Hold(HeldCall held) => _backlog.Add(held);
 
     /// <summary>Removes a call from the backlog without sending it.</summary>
-    public void Drop(HeldCall held)
+    public void Drop(HeldCall held, TimeSpan now)
     {
+        held.Call.BacklogEffect = GetBacklogEffect(held, now);
         held.Call.OutageReason = _reason;
         held.Resume(isAdmitted: false);
     }
@@ -127,9 +126,9 @@ internal sealed class ServerOutage
         foreach (var held in _backlog.GetSendable(now))
         {
             if (HasCallerLeft(held.Call))
-                Drop(held);
+                Drop(held, now);
             else if (MustStopWaiting(held.Call, now))
-                Admit(held);
+                Admit(held, now);
         }
 
         var isIdle = _backlog.IsEmpty && _probes.Count == 0 && _admittedCount == 0;
@@ -146,10 +145,14 @@ internal sealed class ServerOutage
         (_, CallPriority.WaiterRetry) => false,
         (AvailabilityState.Rejecting, _) => !call.WasRejected,
         (AvailabilityState.Unresponsive, CallPriority.StartedWork) => call.FailureCount == 0,
-        (AvailabilityState.Recovering, CallPriority.StartedWork) => true,
-        (AvailabilityState.Recovering, CallPriority.Normal) => !HasPendingStartedWork && !_backlog.Contains(CallPriority.Cleanup),
+        (AvailabilityState.Recovering, _) => !MustFollowStartedWork(call) && !_backlog.HasCallAbove(call.Priority),
         _ => false,
     };
+
+    private bool MustFollowStartedWork(GatedCall call) => call.Priority != CallPriority.StartedWork && _admittedStartedWorkCount > 0;
+
+    private BacklogEffect GetBacklogEffect(HeldCall held, TimeSpan now) =>
+        State == AvailabilityState.Recovering && held.HasUsedMostOfItsTime(now) ? BacklogEffect.UsedUpTime : BacklogEffect.None;
 
     private bool MustStopWaiting(GatedCall call, TimeSpan now)
     {
@@ -163,19 +166,19 @@ internal sealed class ServerOutage
     {
         foreach (var held in _backlog.GetSendable(now))
         {
-            var followsStartedWork = held.Call.Priority != CallPriority.StartedWork && _admittedStartedWorkCount > 0;
-            if (_admittedCount >= MaxAdmitted || followsStartedWork)
+            if (_admittedCount >= MaxAdmitted || MustFollowStartedWork(held.Call))
                 return;
 
             if (HasCallerLeft(held.Call))
-                Drop(held);
+                Drop(held, now);
             else
-                Admit(held);
+                Admit(held, now);
         }
     }
 
-    private void Admit(HeldCall held)
+    private void Admit(HeldCall held, TimeSpan now)
     {
+        held.Call.BacklogEffect = GetBacklogEffect(held, now);
         held.Call.AdmittedBy = this;
         CountAdmitted(held.Call, 1);
         held.Resume(isAdmitted: true);

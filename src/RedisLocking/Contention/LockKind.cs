@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Deadlocks;
@@ -105,7 +106,14 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// </summary>
     /// <param name="failure">The failure.</param>
     /// <param name="outage">The time since the first call failed.</param>
-    public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && !store.WasNeverReachable && outage < services.MaxOutage;
+    public bool CanWaitOut(StoreFailure failure, TimeSpan outage)
+    {
+        if (failure.IsPermanent || store.WasNeverReachable)
+            return false;
+
+        // MaxOutage limits the wait for Redis, but not the wait behind other callers after Redis has recovered.
+        return outage < services.MaxOutage || failure.BacklogEffect == BacklogEffect.UsedUpTime;
+    }
 
     /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
     public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);

@@ -36,7 +36,7 @@ internal sealed partial class ScriptRunner
         {
             var isAdmitted = await WaitForAdmissionAsync(call).ConfigureAwait(false);
             if (!isAdmitted)
-                return new(CreateOutageFailure(connection.Diagnosis ?? transientError ?? call.OutageReason!, call.Deadline - startedAt));
+                return new(CreateOutageFailure(call, transientError, startedAt));
 
             // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
             var change = connection.NextChangeAsync();
@@ -64,6 +64,7 @@ internal sealed partial class ScriptRunner
             else
             {
                 var failure = CreateFailure(error, call.Script, transientError);
+                failure.BacklogEffect = call.BacklogEffect;
                 ReportFailure(call, failure);
                 var isClientBroken = failure.MayHaveRun && error is not (RedisException or TimeoutException);
                 if (isClientBroken)
@@ -92,8 +93,12 @@ internal sealed partial class ScriptRunner
         return availability;
     }
 
-    private static StoreFailure CreateOutageFailure(string reason, TimeSpan timeout) =>
-        new($"{reason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
+    private StoreFailure CreateOutageFailure(RedisCall call, string? transientError, TimeSpan startedAt)
+    {
+        var reason = connection.Diagnosis ?? transientError ?? call.OutageReason;
+        var timeout = call.Deadline - startedAt;
+        return new($"{reason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null) { BacklogEffect = call.BacklogEffect };
+    }
 
     /// <summary>Creates the failure that the caller receives for an error that isn't retried.</summary>
     /// <param name="error">The exception of the last attempt.</param>

@@ -1,3 +1,5 @@
+using RedisLocking.Availability;
+
 namespace RedisLocking.Scripting;
 
 /// <summary>
@@ -28,6 +30,9 @@ internal sealed class StoreFailure : Exception
 
     /// <summary>Gets a value indicating whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
     public bool IsPermanent { get; init; }
+
+    /// <summary>Gets or sets how waiting in the backlog of an outage has contributed to the failure.</summary>
+    public BacklogEffect BacklogEffect { get; set; }
 
     /// <summary>Gets a value indicating whether the script might have run, or might still run if a packet is delayed.</summary>
     public bool MayHaveRun { get; }

@@ -84,13 +84,18 @@ public sealed class ServerAvailabilityTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Recovery_sends_the_calls_that_still_have_callers_by_priority_and_arrival(int seed)
+    public void Recovery_sends_the_calls_that_still_have_callers_by_priority_and_repeated_calls_newest_first(int seed)
     {
         var random = new Random(seed);
         StartOutage(AvailabilityState.Unreachable);
         var probe = StartCall();
         var calls = Enumerable.Range(0, 500).Select(_ => StartCall((CallPriority)random.Next(4), hasCaller: random.Next(5) > 0)).ToArray();
-        var remaining = calls.Where(call => call.IsNeeded!()).OrderBy(call => call.Priority).ToList();
+        var needed = calls.Where(call => call.IsNeeded!()).ToLookup(call => call.Priority);
+        List<GatedCall> remaining =
+        [
+            .. needed[CallPriority.StartedWork], .. needed[CallPriority.Cleanup].Reverse(),
+            .. needed[CallPriority.Normal], .. needed[CallPriority.WaiterRetry].Reverse(),
+        ];
 
         _availability.OnReply(Server, probe);
 
