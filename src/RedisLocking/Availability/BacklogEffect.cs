@@ -8,4 +8,7 @@ internal enum BacklogEffect
 
     /// <summary>The server has recovered, but the call spent more than half of its time in the backlog.</summary>
     UsedUpTime,
+
+    /// <summary>The call was removed before its deadline, because it was no longer needed.</summary>
+    Dropped,
 }

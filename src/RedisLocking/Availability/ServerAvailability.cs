@@ -49,7 +49,7 @@ internal sealed class ServerAvailability
             if (call.Deadline > now)
                 held.DeadlineTimer = _clock.Provider.CreateTimer(_onDeadline, held, call.Deadline - now, Timeout.InfiniteTimeSpan);
             else
-                outage.Drop(held, now);
+                outage.Expire(held, now);
             Advance_NeedsGate(now);
             return new(held.Task);
         }
@@ -168,7 +168,7 @@ internal sealed class ServerAvailability
         lock (_gate)
         {
             if (held.IsWaiting)
-                held.Outage.Drop(held, _clock.Now);
+                held.Outage.Expire(held, _clock.Now);
         }
     }
 }

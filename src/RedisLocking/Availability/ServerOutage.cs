@@ -56,13 +56,8 @@ internal sealed class ServerOutage
 
     public void Hold(HeldCall held) => _backlog.Add(held);
 
-    /// <summary>Removes a call from the backlog without sending it.</summary>
-    public void Drop(HeldCall held, TimeSpan now)
-    {
-        held.Call.BacklogEffect = GetBacklogEffect(held, now);
-        held.Call.OutageReason = _reason;
-        held.Resume(isAdmitted: false);
-    }
+    /// <summary>Removes a call from the backlog because its deadline has passed.</summary>
+    public void Expire(HeldCall held, TimeSpan now) => Remove(held, GetBacklogEffect(held, now));
 
     public void OnFailure(AvailabilityState state, string reason, TimeSpan now)
     {
@@ -126,7 +121,7 @@ internal sealed class ServerOutage
         foreach (var held in _backlog.GetSendable(now))
         {
             if (HasCallerLeft(held.Call))
-                Drop(held, now);
+                Remove(held, BacklogEffect.Dropped);
             else if (MustStopWaiting(held.Call, now))
                 Admit(held, now);
         }
@@ -170,7 +165,7 @@ internal sealed class ServerOutage
                 return;
 
             if (HasCallerLeft(held.Call))
-                Drop(held, now);
+                Remove(held, BacklogEffect.Dropped);
             else
                 Admit(held, now);
         }
@@ -182,6 +177,13 @@ internal sealed class ServerOutage
         held.Call.AdmittedBy = this;
         CountAdmitted(held.Call, 1);
         held.Resume(isAdmitted: true);
+    }
+
+    private void Remove(HeldCall held, BacklogEffect effect)
+    {
+        held.Call.BacklogEffect = effect;
+        held.Call.OutageReason = _reason;
+        held.Resume(isAdmitted: false);
     }
 
     private void CountAdmitted(GatedCall call, int change)

@@ -16,7 +16,7 @@ internal partial class LockCoordinator
 
     private AbandonedRequest? _abandonedRequest;
 
-    // This method doesn't take the gate, because it's called under another lock. A caller that joins concurrently shares the outcome of the call.
+    // This method doesn't take the gate, because it's called under another lock. A caller that joins too late to be seen gets a new attempt.
     public override bool IsNeeded() => Volatile.Read(ref _abandonedRequest) is not { HasNewCaller: false };
 
     private Step LeaveIfNoWaiters_NeedsGate()

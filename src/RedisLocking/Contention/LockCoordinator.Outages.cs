@@ -101,6 +101,10 @@ internal partial class LockCoordinator
     /// <summary>Handles an attempt that failed or whose result can't be used. If the call might have run, the ID might hold the lock.</summary>
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
+        // The attempt was dropped because its callers had left, but another caller has joined since then.
+        if (failure.BacklogEffect == BacklogEffect.Dropped && Waiters.Count > 0)
+            return Step.Attempt();
+
         _entry = null;
         if (HasWaiterForOutage_NeedsGate(failure))
         {

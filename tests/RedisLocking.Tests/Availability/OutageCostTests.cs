@@ -98,6 +98,30 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Caller_that_arrives_while_an_abandoned_attempt_is_dropped_acquires_the_lock()
+    {
+        var time = new ManualTime();
+        var peer = DisposeAfterTest(await Peer.OpenAsync(Server, time: time));
+        await AcquireKeyAsync(peer.Locks, "warm-up").WithTestTimeout();
+        await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
+        var keys = Enumerable.Range(0, 300).Select(index => $"payment:{index}").ToArray();
+        using var cancellation = new CancellationTokenSource();
+        var abandoned = Task.WhenAll(keys.Select(key => AcquireKeyAsync(peer.Locks, key, cancellation.Token)));
+
+        // Redis replies in order, so it has rejected all attempts when this read returns.
+        await peer.Locks.Answers.FindAsync("payment").WithTestTimeout();
+        await cancellation.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => abandoned.WithTestTimeout());
+
+        // The attempts are dropped on this thread, and fail on the thread pool. In reverse order, many new callers arrive in between.
+        time.Advance(ServerOutage.ProbeInterval / 2);
+        var results = Task.WhenAll(Enumerable.Reverse(keys).Select(key => peer.Locks.CanLockAsync(key)));
+        await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "0");
+
+        (await time.AdvanceSlowlyUntilAsync(results).WithTestTimeout()).ShouldNotContain(false);
+    }
+
+    [Fact]
     public async Task Large_response_is_sent_to_a_stalled_server_once_per_deadline()
     {
         var locks = await OpenAsync();
@@ -133,10 +157,10 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     }
 
     /// <summary>Acquires and releases the lock of an idempotency key, whose calls aren't batched.</summary>
-    private static async Task AcquireKeyAsync(RedisLockProvider locks, string key)
+    private static async Task AcquireKeyAsync(RedisLockProvider locks, string key, CancellationToken cancellationToken = default)
     {
         RecordToBegin[] records = [new(key, Request: new byte[] { 1 }, KeepFor: LongWait)];
-        var attempt = await ((ILockingResponseStore)locks.Answers).TryAcquireAsync(locks.Mutex(key), records, LongWait, CancellationToken.None);
+        var attempt = await ((ILockingResponseStore)locks.Answers).TryAcquireAsync(locks.Mutex(key), records, LongWait, cancellationToken);
         await attempt.Lease.ShouldNotBeNull().DisposeAsync();
     }
 
