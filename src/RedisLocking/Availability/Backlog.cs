@@ -42,5 +42,7 @@ internal sealed class Backlog
     /// Returns the next probe, or null if no call can be sent. The calls of the highest priority take turns, so that a call that always fails doesn't
     /// block the others. The call with the most time left is preferred, because it's the most likely to receive its reply.
     /// </summary>
-    public HeldCall? FindProbe(TimeSpan now) => GetSendable(now).MinBy(static held => (held.Call.Priority, held.Call.FailureCount, -held.Call.Deadline));
+    public HeldCall? FindProbe(TimeSpan now) => GetSendable(now)
+        .Where(static held => held.IsNeeded)
+        .MinBy(static held => (held.Call.Priority, held.Call.FailureCount, -held.Call.Deadline));
 }

@@ -22,6 +22,8 @@ internal sealed class HeldCall : TaskCompletionSource<bool>, IThreadPoolWorkItem
 
     public bool IsWaiting => Node.List is not null;
 
+    public bool IsNeeded => Call.IsNeeded?.Invoke() ?? true;
+
     public ITimer? DeadlineTimer { get; set; }
 
     public bool HasUsedMostOfItsTime(TimeSpan now) => now - _heldAt > Call.Deadline - now;

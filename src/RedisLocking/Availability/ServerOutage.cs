@@ -120,7 +120,7 @@ internal sealed class ServerOutage
     {
         foreach (var held in _backlog.GetSendable(now))
         {
-            if (HasCallerLeft(held.Call))
+            if (!held.IsNeeded)
                 Remove(held, BacklogEffect.Dropped);
             else if (MustStopWaiting(held.Call, now))
                 Admit(held, now);
@@ -132,8 +132,6 @@ internal sealed class ServerOutage
         else if (now - _lastActiveAt >= MaxIdleTime)
             State = AvailabilityState.Available;
     }
-
-    private static bool HasCallerLeft(GatedCall call) => call.IsNeeded?.Invoke() is false;
 
     private bool CanSkipBacklog(GatedCall call) => (State, call.Priority) switch
     {
@@ -164,7 +162,7 @@ internal sealed class ServerOutage
             if (_admittedCount >= MaxAdmitted || MustFollowStartedWork(held.Call))
                 return;
 
-            if (HasCallerLeft(held.Call))
+            if (!held.IsNeeded)
                 Remove(held, BacklogEffect.Dropped);
             else
                 Admit(held, now);

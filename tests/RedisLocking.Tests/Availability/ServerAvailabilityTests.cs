@@ -67,6 +67,19 @@ public sealed class ServerAvailabilityTests
     }
 
     [Fact]
+    public void Call_that_is_no_longer_needed_does_not_become_the_probe()
+    {
+        StartOutage(AvailabilityState.Unreachable);
+        var needed = StartCall();
+        StartCall(hasCaller: false);
+
+        FailAndRetry(needed, AvailabilityState.Unreachable);
+        _availability.ProbeNow();
+
+        InFlight.ShouldBe([needed]);
+    }
+
+    [Fact]
     public async Task Waiting_call_fails_at_its_deadline_with_the_cause_of_the_outage()
     {
         StartOutage(AvailabilityState.Unresponsive);
