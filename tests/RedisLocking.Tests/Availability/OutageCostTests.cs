@@ -4,14 +4,18 @@ using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Tests.Connections;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
+using RedisLocking.Waiting;
 using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Availability;
 
-/// <summary>Counts what a provider sends to a real server during an outage. A slow machine can only lower the counts.</summary>
+/// <summary>Counts what a provider sends to a real server during an outage.</summary>
 [Tier.System]
 public sealed class OutageCostTests : DedicatedRedisTestBase
 {
+    // This allows for the probes that follow connection events, and for a script that the server must load first.
+    private const int ExtraCalls = 10;
+
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
@@ -79,22 +83,28 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     [Fact]
     public async Task Waiters_that_leave_during_an_outage_cause_no_backlog_of_calls()
     {
-        const int WaiterCount = 300;
-        var locks = await OpenAsync();
-        await _network.RefuseConnectionsAsync();
-        _network.DropConnections();
-        await locks.UntilUnavailableAsync("no connection");
+        var time = new ManualTime();
+        var peer = DisposeAfterTest(await Peer.OpenAsync(Server, time: time));
+        var locks = peer.Locks;
+        await peer.DisconnectAsync();
+        await Eventually.BecomesTrueAsync(() => !locks.Scripts.Runner.Connection.Current!.IsConnected, "the client has lost the connection");
         using var cancellation = new CancellationTokenSource();
-        var waiters = await StartWaitersAsync(locks, WaiterCount, cancellation.Token);
-        var callsBefore = _network.ScriptCalls;
+        var firstAttempts = StartWaitersAsync(locks, count: 300, cancellation.Token);
+
+        // Stop the clock at the deadline. If the thread pool hadn't reported an unsent batch a second later, its timer would have to assume that it was
+        // sent, and each of its lease IDs would be swept.
+        time.Advance(locks.Scripts.OperationDeadline);
+        var waiters = await firstAttempts;
+        time.Advance(2 * WaitTimes.PollInterval);
+        var callsBefore = peer.Network.ScriptCalls;
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithTestTimeout());
-        _network.AcceptConnections();
-        await locks.WarmUpAsync();
-        await locks.DisposeAsync();
+        peer.Network.AcceptConnections();
+        await time.AdvanceSlowlyUntilAsync(locks.WarmUpAsync());
 
-        (_network.ScriptCalls - callsBefore).ShouldBeLessThan(WaiterCount / 2);
+        locks.SweepCount.ShouldBe(0);
+        (peer.Network.ScriptCalls - callsBefore).ShouldBeLessThanOrEqualTo(ExtraCalls);
     }
 
     [Fact]
@@ -180,8 +190,6 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
 
     private async Task AssertOnlyProbesAreSentAsync()
     {
-        // This allows for the probes that follow connection events, and for a script that the server must load first.
-        const int ExtraCalls = 10;
         var stopwatch = Stopwatch.StartNew();
         var callsBefore = _network.ScriptCalls;
 
