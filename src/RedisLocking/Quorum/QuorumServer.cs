@@ -67,6 +67,20 @@ internal sealed class QuorumServer
     public ReleaseRetryQueue ReleaseRetries { get; }
 
     /// <summary>
+    /// Schedules a second release if this server has an outage. The first one can then overtake the lease's vote, which might wait in a batch with
+    /// votes that are still needed. No vote is sent after its deadline.
+    /// </summary>
+    /// <inheritdoc cref="ReleaseRetryQueue.Add"/>
+    public void RepeatReleaseDuringOutage(LockKeys keys, string leaseId, TimeSpan notBefore = default)
+    {
+        if (!Runner.Availability.HasOutage)
+            return;
+
+        var voteDeadline = Runner.Clock.Now + _operationDeadline;
+        ReleaseRetries.Add(keys, leaseId, notBefore > voteDeadline ? notBefore : voteDeadline);
+    }
+
+    /// <summary>
     /// Waits until this server has processed the pending acquire requests (votes) of this process and their releases. A server can lag behind,
     /// because callers wait only for a majority.
     /// </summary>

@@ -124,7 +124,10 @@ internal sealed class QuorumStore : ILockStore
         var voteCounter = new MajorityVote(call, _servers.Count);
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.ToReleasedId(leaseId)} {remaining}");
         foreach (var server in _servers)
+        {
+            server.RepeatReleaseDuringOutage(keys, leaseId, end.Time);
             server.MinHolds.Send(new QuorumRequest(call, server, voteCounter, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
+        }
 
         var reply = await call.Reply.ConfigureAwait(false);
         return reply != 0;
@@ -219,6 +222,8 @@ internal sealed class QuorumStore : ILockStore
     private void SendRelease(BatchedCall call)
     {
         var voteCounter = new MajorityVote(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
+        foreach (var server in _servers)
+            server.RepeatReleaseDuringOutage(call.Keys, call.Id);
         SendToAll(call, QuorumRequestKind.Release, voteCounter);
     }
 
