@@ -12,6 +12,7 @@ public sealed class RedisServer : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-").FullName;
     private IRunningServer? _process;
     private string[] _restartArguments = [];
+    private bool _isPaused;
 
     private RedisServer(RedisServerOptions options) => _options = options;
 
@@ -29,6 +30,9 @@ public sealed class RedisServer : IAsyncDisposable
 
     /// <summary>Gets a value indicating whether the server has started and hasn't exited.</summary>
     public bool IsRunning => _process is { HasExited: false };
+
+    /// <summary>Gets a value indicating whether the server is running and isn't paused.</summary>
+    public bool CanRespond => IsRunning && !_isPaused;
 
     private IRunningServer Running => _process ?? throw new InvalidOperationException($"The redis-server on port {Port} is not running because it was killed.");
 
@@ -79,10 +83,15 @@ public sealed class RedisServer : IAsyncDisposable
     {
         RunningTest.RequireTier(TestTier.System, "pauses a server");
         Running.Pause();
+        _isPaused = true;
     }
 
     /// <summary>Resumes a paused server.</summary>
-    public void Resume() => Running.Resume();
+    public void Resume()
+    {
+        Running.Resume();
+        _isPaused = false;
+    }
 
     /// <summary>Opens a raw RESP connection, and authenticates if the server has a password.</summary>
     public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, TestTimeouts.LongOperation);
@@ -108,6 +117,7 @@ public sealed class RedisServer : IAsyncDisposable
         if (_process is { } process)
         {
             _process = null;
+            _isPaused = false;
             await process.DisposeAsync();
         }
     }

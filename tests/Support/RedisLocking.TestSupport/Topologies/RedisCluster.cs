@@ -137,16 +137,27 @@ public sealed class RedisCluster : IAsyncDisposable
     public async Task<RedisServer> FailoverAsync(RedisServer primary, bool immediate = false)
     {
         var replica = await GetReplicaAsync(primary);
-        var previousTimeout = _nodeTimeout;
         await primary.KillAsync();
         if (immediate)
+        {
             await replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER");
+            await WaitForPromotionAsync(replica);
+        }
         else
-            await SetNodeTimeoutAsync(ShortNodeTimeout);
+        {
+            await WaitForFailoverAsync(replica);
+        }
 
+        return replica;
+    }
+
+    /// <summary>Lets the nodes detect a killed or paused primary, and waits until they have promoted its replica.</summary>
+    public async Task WaitForFailoverAsync(RedisServer replica)
+    {
+        var previousTimeout = _nodeTimeout;
+        await SetNodeTimeoutAsync(ShortNodeTimeout);
         await WaitForPromotionAsync(replica);
         await SetNodeTimeoutAsync(previousTimeout);
-        return replica;
     }
 
     /// <summary>Moves a slot and the keys in it to another primary.</summary>
@@ -211,7 +222,7 @@ public sealed class RedisCluster : IAsyncDisposable
         if (timeout == _nodeTimeout)
             return;
         _nodeTimeout = timeout;
-        foreach (var node in _nodes.Where(node => node.IsRunning))
+        foreach (var node in _nodes.Where(node => node.CanRespond))
             await node.CliAsync("CONFIG", "SET", "cluster-node-timeout", Format((int)timeout.TotalMilliseconds));
     }
 
@@ -267,11 +278,11 @@ public sealed class RedisCluster : IAsyncDisposable
 
     private async Task WaitForAllNodesAsync(string expectation, Func<RedisServer, Task<bool>> condition)
     {
-        foreach (var node in _nodes.Where(node => node.IsRunning))
+        foreach (var node in _nodes.Where(node => node.CanRespond))
             await Eventually.BecomesTrueAsync(() => condition(node), expectation, TestTimeouts.LongOperation);
     }
 
-    private RedisServer GetRunningNode() => _nodes.First(node => node.IsRunning);
+    private RedisServer GetRunningNode() => _nodes.First(node => node.CanRespond);
 
     private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -13,11 +13,19 @@ internal static class Applications
     // Without reloading, the concurrent hosts need no file watchers, whose number is limited.
     private static readonly string[] HostArguments = ["--urls=http://127.0.0.1:0", "--hostBuilder:reloadConfigOnChange=false"];
 
+    /// <summary>Creates a builder for an application on a free port, without locks or log output.</summary>
+    public static WebApplicationBuilder CreateEmptyBuilder()
+    {
+        var builder = WebApplication.CreateSlimBuilder(HostArguments);
+        builder.Logging.ClearProviders();
+        return builder;
+    }
+
     /// <summary>Creates a builder for an application with locks and MediatR.</summary>
     public static WebApplicationBuilder CreateBuilder(TrialSettings settings)
     {
-        var builder = WebApplication.CreateSlimBuilder([.. HostArguments, $"--ConnectionStrings:Redis={settings.Endpoint}"]);
-        builder.Logging.ClearProviders();
+        var builder = CreateEmptyBuilder();
+        builder.Configuration["ConnectionStrings:Redis"] = settings.Endpoint;
         builder.AddRedisLocks(configure: settings.Apply);
         builder.Services.AddMediatR(configuration => configuration.RegisterServicesFromAssemblyContaining<PayOrder>());
         return builder;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using RedisLocking.Outage.Tests.Faults;
 using RedisLocking.Outage.Tests.Operations;
 using RedisLocking.TestSupport;
@@ -7,10 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Outage.Tests.Oracle;
 
 /// <summary>Records the Redis calls of each operation, repeats the operation with one fault at each call, and compares the outcomes.</summary>
-/// <remarks>
-/// By default, the test runs a sample that <c>OUTAGE_SEED</c> selects, with timeouts that suit a busy machine. <c>OUTAGE_CASES=all</c> runs all
-/// cases with the default settings. Any other value does the same for the operations whose names contain that value.
-/// </remarks>
+/// <remarks>By default, the test runs a seeded sample. The campaign runs all cases. See <see cref="CaseSelection"/>.</remarks>
 [Tier.System]
 public sealed class OutageOracleTests(ITestOutputHelper output) : DedicatedRedisTestBase
 {
@@ -20,13 +16,8 @@ public sealed class OutageOracleTests(ITestOutputHelper output) : DedicatedRedis
     private const int MaxConcurrentTrials = 40;
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(250);
 
-    private static readonly string? Selection = Environment.GetEnvironmentVariable("OUTAGE_CASES");
-    private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("OUTAGE_SEED") ?? "1", CultureInfo.InvariantCulture);
-
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ConcurrentQueue<TrialResult> _results = new();
-
-    private static bool IsSample => string.IsNullOrEmpty(Selection);
 
     [Fact]
     public async Task One_fault_at_any_Redis_call_does_not_change_the_outcome_of_an_operation()
@@ -46,8 +37,7 @@ public sealed class OutageOracleTests(ITestOutputHelper output) : DedicatedRedis
         injectedCount.ShouldBeGreaterThan(cases.Length * 8 / 10);
     }
 
-    private static bool IsSelected(TestedOperation operation) =>
-        IsSample || Selection == "all" || operation.Name.Contains(Selection!, StringComparison.Ordinal);
+    private static bool IsSelected(TestedOperation operation) => CaseSelection.IsSample || CaseSelection.IsCampaign || CaseSelection.Matches(operation.Name);
 
     private static async IAsyncEnumerable<FaultCase> SpreadOutAsync(FaultCase[] cases)
     {
@@ -62,14 +52,14 @@ public sealed class OutageOracleTests(ITestOutputHelper output) : DedicatedRedis
     {
         TestedOperation[] operations = [.. RequestOperations.All, .. LockOperations.All, .. StoreOperations.All, .. ServiceOperations.All];
         List<FaultCase> selected = [];
-        var seeds = new Random(Seed);
+        var seeds = new Random(CaseSelection.Seed);
         foreach (var chunk in operations.Where(IsSelected).Chunk(4))
         {
             foreach (var cases in await Task.WhenAll(chunk.Select(RecordCasesAsync)))
             {
                 // Each operation has a separate generator, so that its number of calls doesn't affect the sample of the next operation.
                 new Random(seeds.Next()).Shuffle(cases);
-                var runsAll = !IsSample || cases[0].Operation.IsAlwaysSampled;
+                var runsAll = !CaseSelection.IsSample || cases[0].Operation.IsAlwaysSampled;
                 selected.AddRange(runsAll ? cases : cases.Take(SampledCasesPerOperation));
             }
         }
@@ -97,7 +87,7 @@ public sealed class OutageOracleTests(ITestOutputHelper output) : DedicatedRedis
 
     private async ValueTask CheckAsync(FaultCase faultCase)
     {
-        await using var trial = new Trial(Server, faultCase.Operation, (faultCase.Call, faultCase.Fault), usesDefaults: !IsSample);
+        await using var trial = new Trial(Server, faultCase.Operation, (faultCase.Call, faultCase.Fault), usesDefaults: !CaseSelection.IsSample);
         try
         {
             var result = await trial.RunAsync();

@@ -1,0 +1,31 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Outage.Tests.Deployments;
+
+/// <summary>Represents a primary with two replicas, which clients find through three Sentinels.</summary>
+internal sealed class SentinelDeployment(RedisWithSentinels redis) : Deployment
+{
+    public override IReadOnlyList<string> ConnectionStrings => [redis.SentinelConnectionString];
+
+    protected override IReadOnlyList<RedisServer> Servers => redis.Servers;
+
+    public override ValueTask DisposeAsync() => redis.DisposeAsync();
+
+    protected override async Task SwapRolesAsync()
+    {
+        // Sentinel doesn't stop the previous primary from accepting writes, which would be lost.
+        await FailingServer.CliAsync("CLIENT", "PAUSE", "600000", "WRITE");
+        await redis.SwitchOverAsync();
+        await FailingServer.CliAsync("REPLICAOF", "127.0.0.1", $"{redis.Primary.Port}");
+        await FailingServer.CliAsync("CLIENT", "UNPAUSE");
+    }
+
+    protected override async Task FailOverSilentlyAsync()
+    {
+        FailingServer.Pause();
+        await Task.Delay(FaultDuration / 2);
+
+        // This skips the election of a leader among the Sentinels, which can extend the outage beyond the guarantee.
+        await redis.SwitchOverAsync();
+    }
+}
