@@ -26,11 +26,17 @@ internal enum ClientSetup
 /// <param name="Topology">The servers.</param>
 /// <param name="Client">How the application connects to them.</param>
 /// <param name="Fault">The fault.</param>
+/// <param name="FaultSeconds">The duration of the fault.</param>
 /// <param name="ResponseBytes">The size of each idempotent response that is stored during the fault.</param>
-/// <param name="CallerCount">The number of callers that arrive during the fault. Each releases one lock and waits for another.</param>
+/// <param name="CallerCount">The number of callers that arrive within <see cref="MaxFaultSeconds"/>. Each releases one lock and waits for another.</param>
 /// <param name="RoundTripMilliseconds">The latency of the network.</param>
-internal sealed record Combination(Topology Topology, ClientSetup Client, ServerFault Fault, int ResponseBytes, int CallerCount, int RoundTripMilliseconds)
+internal sealed record Combination(
+    Topology Topology, ClientSetup Client, ServerFault Fault, int FaultSeconds, int ResponseBytes, int CallerCount, int RoundTripMilliseconds)
 {
+    /// <summary>The duration of the longest fault. The guarantee covers 10 seconds, which must include the startup of a server.</summary>
+    public const int MaxFaultSeconds = 9;
+
+    private static readonly int[] FaultDurations = [3, MaxFaultSeconds];
     private static readonly int[] ResponseSizes = [200, 20_000, 200_000];
     private static readonly int[] CallerCounts = [1, 100, 2000];
     private static readonly int[] RoundTrips = [0, 20, 200];
@@ -40,10 +46,11 @@ internal sealed record Combination(Topology Topology, ClientSetup Client, Server
         from topology in Enum.GetValues<Topology>()
         from client in Enum.GetValues<ClientSetup>()
         from fault in Enum.GetValues<ServerFault>()
+        from faultSeconds in FaultDurations
         from responseBytes in ResponseSizes
         from callerCount in CallerCounts
         from roundTrip in RoundTrips
-        let combination = new Combination(topology, client, fault, responseBytes, callerCount, roundTrip)
+        let combination = new Combination(topology, client, fault, faultSeconds, responseBytes, callerCount, roundTrip)
         where combination.IsValid
         select combination;
 
@@ -56,7 +63,8 @@ internal sealed record Combination(Topology Topology, ClientSetup Client, Server
         _ => true,
     };
 
-    private string[] Values => [$"{Topology}", $"{Client}", $"{Fault}", $"{ResponseBytes} bytes", $"{CallerCount} callers", $"{RoundTripMilliseconds} ms"];
+    private string[] Values =>
+        [$"{Topology}", $"{Client}", $"{Fault}", $"{FaultSeconds} s", $"{ResponseBytes} bytes", $"{CallerCount} callers", $"{RoundTripMilliseconds} ms"];
 
     /// <summary>Selects combinations until every valid pair of values occurs in one of them. Each seed results in a different selection.</summary>
     public static List<Combination> CoverAllPairs(int seed)

@@ -35,9 +35,9 @@ internal sealed class CombinationTrial(Combination combination)
         await deployment.WaitForReplicasAsync();
 
         var stopwatch = Stopwatch.StartNew();
-        var fault = deployment.InjectAsync(combination.Fault);
+        var fault = deployment.InjectAsync(combination.Fault, TimeSpan.FromSeconds(combination.FaultSeconds));
         await Task.Delay(FaultOnset);
-        await Task.WhenAll(fault, requests.CompleteAsync(), callers.RunAsync(Deployment.FaultDuration));
+        await Task.WhenAll(fault, requests.CompleteAsync(), callers.RunAsync(TimeSpan.FromSeconds(Combination.MaxFaultSeconds)));
         stopwatch.Stop();
 
         await requests.AssertRetriesAreReplayedAsync();

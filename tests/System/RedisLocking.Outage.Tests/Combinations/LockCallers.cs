@@ -39,7 +39,7 @@ internal sealed class LockCallers(ILockProvider locks, int callerCount)
         await Task.WhenAll(calls);
     }
 
-    public void AssertAllSucceeded() => _failures.Count.ShouldBe(0, $"Waiters failed. The first failure: {_failures.FirstOrDefault()}");
+    public void AssertAllSucceeded() => Assert.True(_failures.IsEmpty, $"{_failures.Count} waiters failed. The first failure: {_failures.FirstOrDefault()}");
 
     private async Task<ILockLease> AcquireAsync(string name) => await locks.Mutex(name, new LeaseOptions { Ttl = Ttl }).AcquireAsync(Wait);
 

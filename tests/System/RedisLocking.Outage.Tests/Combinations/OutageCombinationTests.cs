@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RedisLocking.Outage.Tests.Deployments;
 
 namespace RedisLocking.Outage.Tests.Combinations;
 
@@ -12,15 +11,17 @@ public sealed class OutageCombinationTests(ITestOutputHelper output)
     private const int MaxConcurrentTrials = 4;
 
     // Each value of each dimension occurs at least once.
-    private static readonly Combination[] Sample =
+    private static readonly string[] SampleNames =
     [
-        new(Topology.SingleAddress, ClientSetup.ConnectionString, ServerFault.Pause, 200, CallerCount: 2000, RoundTripMilliseconds: 200),
-        new(Topology.ClusterWithAllNodesListed, ClientSetup.FrequentChecks, ServerFault.SilentFailover, 20_000, CallerCount: 100, RoundTripMilliseconds: 0),
-        new(Topology.Quorum, ClientSetup.ConnectionString, ServerFault.SilentFailover, 200, CallerCount: 100, RoundTripMilliseconds: 20),
-        new(Topology.Sentinel, ClientSetup.ConnectionString, ServerFault.PlannedFailover, 200_000, CallerCount: 100, RoundTripMilliseconds: 20),
-        new(Topology.ClusterWithPrimariesListed, ClientSetup.ApplicationClient, ServerFault.Restart, 200_000, CallerCount: 100, RoundTripMilliseconds: 0),
-        new(Topology.SingleAddress, ClientSetup.ApplicationClient, ServerFault.Reset, 20_000, CallerCount: 1, RoundTripMilliseconds: 200),
+        "SingleAddress, ConnectionString, Pause, 9 s, 200 bytes, 2000 callers, 200 ms",
+        "ClusterWithAllNodesListed, FrequentChecks, SilentFailover, 3 s, 20000 bytes, 100 callers, 0 ms",
+        "Quorum, ConnectionString, SilentFailover, 9 s, 200 bytes, 100 callers, 20 ms",
+        "Sentinel, ConnectionString, PlannedFailover, 3 s, 200000 bytes, 100 callers, 20 ms",
+        "ClusterWithPrimariesListed, ApplicationClient, Restart, 9 s, 200000 bytes, 100 callers, 0 ms",
+        "SingleAddress, ApplicationClient, Reset, 9 s, 20000 bytes, 1 callers, 200 ms",
     ];
+
+    private static IEnumerable<Combination> Sample => SampleNames.Select(name => Combination.All.Single(combination => combination.ToString() == name));
 
     [Fact]
     public async Task Short_outage_duplicates_no_work_fails_no_waiter_and_leaves_no_lock()

@@ -14,16 +14,18 @@ internal sealed class ClusterDeployment(RedisCluster cluster, bool listsReplicas
 
     protected override IReadOnlyList<RedisServer> Servers => cluster.Nodes;
 
+    protected override RedisServer FailingServer => Servers[PrimaryCount - 1];
+
     public override ValueTask DisposeAsync() => cluster.DisposeAsync();
 
-    protected override Task SwapRolesAsync() => cluster.SwitchOverAsync(FailingServer);
+    protected override Task SwapRolesAsync(TimeSpan duration) => cluster.SwitchOverAsync(FailingServer);
 
-    protected override async Task FailOverSilentlyAsync()
+    protected override async Task FailOverSilentlyAsync(TimeSpan duration)
     {
         FailingServer.Pause();
 
         // The nodes then need up to five more seconds to agree on the failure and to promote the replica.
-        await Task.Delay(FaultDuration / 3);
-        await cluster.WaitForFailoverAsync(replica: Servers[PrimaryCount]);
+        await Task.Delay(duration / 3);
+        await cluster.WaitForFailoverAsync(replica: Servers[^1]);
     }
 }

@@ -6,27 +6,25 @@ namespace RedisLocking.Outage.Tests.Deployments;
 /// <summary>Represents the Redis servers of one topology, and injects a fault into them.</summary>
 internal abstract class Deployment : IAsyncDisposable
 {
-    /// <summary>The duration of a fault. The guarantee covers 10 seconds, which must include the startup of a server.</summary>
-    public static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(9);
-
     private const int ResetCount = 3;
 
     /// <summary>Gets the connection string, or one for each server of a quorum.</summary>
     public abstract IReadOnlyList<string> ConnectionStrings { get; }
 
-    /// <summary>Gets the servers that store data. The first one is a primary, and is the one that fails.</summary>
+    /// <summary>Gets the servers that store data.</summary>
     protected abstract IReadOnlyList<RedisServer> Servers { get; }
 
-    protected RedisServer FailingServer => Servers[0];
+    /// <summary>Gets the primary that fails.</summary>
+    protected virtual RedisServer FailingServer => Servers[0];
 
-    /// <summary>Injects a fault, and waits until the deployment is available again.</summary>
-    public Task InjectAsync(ServerFault fault) => fault switch
+    /// <summary>Injects a fault for up to about the specified time, and waits until the deployment is available again.</summary>
+    public Task InjectAsync(ServerFault fault, TimeSpan duration) => fault switch
     {
-        ServerFault.Reset => ResetAsync(),
-        ServerFault.Restart => RestartAsync(),
-        ServerFault.Pause => PauseAsync(),
-        ServerFault.PlannedFailover => SwapRolesAsync(),
-        ServerFault.SilentFailover => FailOverSilentlyAsync(),
+        ServerFault.Reset => ResetAsync(duration),
+        ServerFault.Restart => RestartAsync(duration),
+        ServerFault.Pause => PauseAsync(duration),
+        ServerFault.PlannedFailover => SwapRolesAsync(duration),
+        ServerFault.SilentFailover => FailOverSilentlyAsync(duration),
         _ => throw new UnreachableException(),
     };
 
@@ -57,34 +55,34 @@ internal abstract class Deployment : IAsyncDisposable
 
     public abstract ValueTask DisposeAsync();
 
-    protected static async Task PauseAsync(RedisServer server)
+    protected static async Task PauseAsync(RedisServer server, TimeSpan duration)
     {
         server.Pause();
-        await Task.Delay(FaultDuration);
+        await Task.Delay(duration);
         server.Resume();
     }
 
-    protected virtual Task PauseAsync() => PauseAsync(FailingServer);
+    protected virtual Task PauseAsync(TimeSpan duration) => PauseAsync(FailingServer, duration);
 
-    protected abstract Task SwapRolesAsync();
+    protected abstract Task SwapRolesAsync(TimeSpan duration);
 
-    protected abstract Task FailOverSilentlyAsync();
+    protected abstract Task FailOverSilentlyAsync(TimeSpan duration);
 
-    private async Task ResetAsync()
+    private async Task ResetAsync(TimeSpan duration)
     {
         for (var reset = 0; reset < ResetCount; reset++)
         {
             await FailingServer.CliAsync("CLIENT", "KILL", "TYPE", "normal");
             await FailingServer.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-            await Task.Delay(FaultDuration / ResetCount);
+            await Task.Delay(duration / ResetCount);
         }
     }
 
-    private async Task RestartAsync()
+    private async Task RestartAsync(TimeSpan duration)
     {
         // A Cluster primary rejects commands for this time after it has started.
         var clusterRejoinDelay = TimeSpan.FromSeconds(2);
-        var downtime = Task.Delay(FaultDuration - clusterRejoinDelay);
+        var downtime = Task.Delay(duration - clusterRejoinDelay);
 
         // The server closes the connection instead of replying.
         await Should.ThrowAsync<IOException>(() => FailingServer.CliAsync("SHUTDOWN", "SAVE", "NOW"));

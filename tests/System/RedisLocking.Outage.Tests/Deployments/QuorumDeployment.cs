@@ -25,10 +25,10 @@ internal sealed class QuorumDeployment(RedisServer[] servers) : Deployment
     }
 
     // Only the failure of a majority makes a quorum unavailable.
-    protected override Task PauseAsync() => Task.WhenAll(PauseAsync(servers[0]), PauseAsync(servers[1]));
+    protected override Task PauseAsync(TimeSpan duration) => Task.WhenAll(PauseAsync(servers[0], duration), PauseAsync(servers[1], duration));
 
-    protected override Task SwapRolesAsync() => throw new InvalidOperationException("A quorum has no replicas.");
+    protected override Task SwapRolesAsync(TimeSpan duration) => throw new InvalidOperationException("A quorum has no replicas.");
 
     // The other two servers take over. The silent one returns, and must then not keep any released lock.
-    protected override Task FailOverSilentlyAsync() => PauseAsync(FailingServer);
+    protected override Task FailOverSilentlyAsync(TimeSpan duration) => PauseAsync(FailingServer, duration);
 }

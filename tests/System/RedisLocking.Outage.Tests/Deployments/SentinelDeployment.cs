@@ -11,7 +11,7 @@ internal sealed class SentinelDeployment(RedisWithSentinels redis) : Deployment
 
     public override ValueTask DisposeAsync() => redis.DisposeAsync();
 
-    protected override async Task SwapRolesAsync()
+    protected override async Task SwapRolesAsync(TimeSpan duration)
     {
         // Sentinel doesn't stop the previous primary from accepting writes, which would be lost.
         await FailingServer.CliAsync("CLIENT", "PAUSE", "600000", "WRITE");
@@ -20,10 +20,10 @@ internal sealed class SentinelDeployment(RedisWithSentinels redis) : Deployment
         await FailingServer.CliAsync("CLIENT", "UNPAUSE");
     }
 
-    protected override async Task FailOverSilentlyAsync()
+    protected override async Task FailOverSilentlyAsync(TimeSpan duration)
     {
         FailingServer.Pause();
-        await Task.Delay(FaultDuration / 2);
+        await Task.Delay(duration / 2);
 
         // This skips the election of a leader among the Sentinels, which can extend the outage beyond the guarantee.
         await redis.SwitchOverAsync();

@@ -11,23 +11,23 @@ internal sealed class SingleAddressDeployment(SingleEndpointRedis redis) : Deplo
 
     public override ValueTask DisposeAsync() => redis.DisposeAsync();
 
-    protected override async Task SwapRolesAsync()
+    protected override async Task SwapRolesAsync(TimeSpan duration)
     {
         await FailingServer.CliAsync("FAILOVER");
-        await MoveAddressAsync();
+        await MoveAddressAsync(duration);
         redis.Proxy.DropConnections();
     }
 
-    protected override async Task FailOverSilentlyAsync()
+    protected override async Task FailOverSilentlyAsync(TimeSpan duration)
     {
         FailingServer.Pause();
         await redis.InitialReplica.CliAsync("REPLICAOF", "NO", "ONE");
-        await MoveAddressAsync();
+        await MoveAddressAsync(duration);
     }
 
-    private async Task MoveAddressAsync()
+    private async Task MoveAddressAsync(TimeSpan duration)
     {
-        await Task.Delay(FaultDuration);
+        await Task.Delay(duration);
         redis.Proxy.ServerPort = redis.InitialReplica.Port;
     }
 }
