@@ -25,6 +25,9 @@ internal static class RedisSource
 
     private static string Image => ConfiguredImage ?? "redis:7.0";
 
+    /// <summary>Returns the selected source, as a value of <c>REDIS_TEST_SOURCE</c>.</summary>
+    public static Task<string> GetNameAsync() => SelectedSource.Value;
+
     /// <summary>Fails a test whose tier doesn't allow Redis, and skips a test that the selected server doesn't support.</summary>
     public static async Task RequireSupportedTestAsync(RedisServerOptions options)
     {
