@@ -3,7 +3,7 @@ using RedisLocking.Repository.Tests.Parts;
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>Checks the folders of each project against its layers in eng/parts.txt.</summary>
-[Tier.Unit]
+[Tier.System]
 public sealed class LayerTests
 {
     // Source generators don't run in these tests, so the files that depend on generated code don't compile.

@@ -30,6 +30,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [InlineData("src/RedisLocking.Fencing/Sql/MySql/Example.cs", "Fencing.Tests databases:mysql", "Server.Tests")]
     [InlineData("src/RedisLocking.Cli/Example.cs", "Cli.Tests Server.Tests native clients", "Tests AspNetCore.Tests pods")]
     [InlineData("charts/redis-locking/values.yaml", "Chart.Tests kubernetes pods", "Tests native")]
+    [InlineData(StoreFile, "Repository.Tests:quick Repository.Tests:LayerTests,PartTests", "Repository.Tests")]
     [InlineData("docs/example.js", "lint", "full")]
     [InlineData("docs/example", "Repository.Tests:quick", "lint")]
     [InlineData("tests/System/platforms/Net11.props", "net11 wine", "Tests")]

@@ -4,7 +4,7 @@ using RedisLocking.Repository.Tests.Projects;
 namespace RedisLocking.Repository.Tests.Parts;
 
 /// <summary>Checks the repository against eng/parts.txt.</summary>
-[Tier.Unit]
+[Tier.System]
 public sealed class PartTests
 {
     private static readonly PartTable Table = PartTable.Current;

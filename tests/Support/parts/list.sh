@@ -33,7 +33,7 @@ describe() {
     ContractTests) echo '2 min|the contracts of every provider' ;;
     Vendors.Tests) echo '1 min|each feature under the rules of managed services' ;;
     Outage.Tests) echo '2 min|a fault at each Redis call of an operation, and planned failovers' ;;
-    Repository.Tests) echo '5 min|the packages, the quick start and the Lua scripts' ;;
+    Repository.Tests) echo '5 min|the layers, the packages, the quick start and the Lua scripts' ;;
     EntityFrameworkCore.Tests) echo '3 min|EF Core on PostgreSQL and MariaDB' ;;
     Cli.Tests) echo '3 min|redislock as a process' ;;
     Samples.Tests) echo '3 min|the samples as processes' ;;
@@ -43,6 +43,7 @@ describe() {
     Analyzers.Tests) echo '2 min|the analyzers' ;;
     AspNetCore.Tests) echo '1 min|endpoints on multiple application instances and in a browser' ;;
     Fencing.Tests) echo '1 min|the SQL fence on PostgreSQL and MariaDB' ;;
+    Matrix.Tests) echo '1 min|generated web applications, with and without their locks' ;;
     Migration.Tests) echo '1 min|the adapters, and switching libraries under load' ;;
     SetUp.Tests) echo '1 min|applications with valid and invalid setups' ;;
     Simulation.Tests) echo '1 min|the engine in virtual time' ;;

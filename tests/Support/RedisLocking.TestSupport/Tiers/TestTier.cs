@@ -9,7 +9,7 @@ public enum TestTier
     /// <summary>The test requires one Redis server that keeps running.</summary>
     Redis,
 
-    /// <summary>The test requires Linux, other programs, multiple servers, signals, or real timers.</summary>
+    /// <summary>The test requires Linux, other programs, multiple servers, signals, real timers, or much CPU time.</summary>
     System,
 
     /// <summary>The test has the requirements of <see cref="TestTier.System"/>, and injects seeded faults or generates high load.</summary>
