@@ -19,6 +19,10 @@ public sealed partial class TierTests
 
         // 'dotnet test' runs every tier that its filter doesn't exclude.
         RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{excludingFilter}<");
+        ReadScript("ci").ShouldContain("\nmeasure sdk-only run_command sdk-only --no-build\n");
+
+        // The sdk-only command uses Garnet, so the Redis tier must also run on Redis.
+        ReadScript("jobs").ShouldContain($"--filter 'Tier=Redis&{excludingFilter.Replace("&amp;", "&", StringComparison.Ordinal)}' ;;");
         tiers.ShouldContain("long_targets=(dotnet-test ");
         tiers.ShouldContain($"ci/*) printf '%s\\n' {includingArguments} ;;");
         ReadScript("ci").ShouldContain("\nrun_command suite ci\n");

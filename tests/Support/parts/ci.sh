@@ -4,7 +4,8 @@
 # Runs what CI runs. A skipped test is a failure, except in the "servers" and "sdk-only" commands.
 # To run only some targets, specify them: tests/run.sh ci Tests:least
 #
-#   Tier=Unit, Tier=Redis        the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
+#   Tier=Unit                    the "sdk-only" command
+#   Tier=Redis                   the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
 #   Category=Databases           the "databases" command, on MongoDB
 #

@@ -85,8 +85,8 @@ run_quietly() {
 
 run_target() {
   case $1 in
-    # It tests one project at a time, because it has only one of the lanes.
-    dotnet-test) run_quietly "$1" run_dotnet_test "$1" -m:1 ;;
+    # It tests one project at a time, because it has only one of the lanes. The Unit tier can't use a server, so only sdk-only runs it.
+    dotnet-test) run_quietly "$1" run_dotnet_test "$1" -m:1 --filter 'Tier=Redis&Tier!=System&Tier!=Campaign' ;;
     models) run_quietly "$1" run_command models ;;
     *) run_quietly "$1" run_project "$1" ;;
   esac

@@ -24,7 +24,7 @@ describe() {
     coverage) echo 'varies|the line coverage of each part, and an HTML report' ;;
     faults) echo '60 min|a long fault campaign over all topologies' ;;
     simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
-    dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;
+    dotnet-test) echo '4 min|the Redis tier with "dotnet test" on the Release build, one project at a time' ;;
     models) echo '9 min|the protocol models, with spin' ;;
     *:least) echo "$(describe "${1%:*}" | cut -d '|' -f 1)|${1%:*} on the oldest supported StackExchange.Redis" ;;
     FaultTests) echo '4 min|Sentinel, Cluster, quorum and TLS under faults' ;;

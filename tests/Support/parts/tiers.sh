@@ -69,7 +69,7 @@ filter_of() {
     only/ContractTests:least | only/Optimistic.Tests:least) printf -- '-trait\nTier=%s\n' Redis System Campaign ;;
     only/*:quick) printf '%s\n' -trait- Tier=System -trait- Tier=Campaign ;;
     only/*) if is_class_target "$2"; then get_class_filter "$2"; fi ;;
-    # The target dotnet-test runs the other tiers.
+    # The target dotnet-test and the command sdk-only run the other tiers.
     ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
   esac
 }
