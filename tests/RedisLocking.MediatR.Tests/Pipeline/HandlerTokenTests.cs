@@ -1,5 +1,6 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
@@ -22,7 +23,7 @@ public sealed class HandlerTokenTests
             return "paid";
         });
 
-        (await Should.ThrowAsync<LockLostException>(app.Sender.Send(new Pay(1)).WaitAsync(TimeSpan.FromSeconds(30)))).Name.ShouldBe("order:1");
+        (await Should.ThrowAsync<LockLostException>(app.Sender.Send(new Pay(1)).WithTestTimeout())).Name.ShouldBe("order:1");
     }
 
     [Theory]
@@ -39,7 +40,7 @@ public sealed class HandlerTokenTests
             return "paid";
         });
 
-        await Should.ThrowAsync<OperationCanceledException>(app.Sender.Send(new Pay(1), sender.Token).WaitAsync(TimeSpan.FromSeconds(30)));
+        await Should.ThrowAsync<OperationCanceledException>(app.Sender.Send(new Pay(1), sender.Token).WithTestTimeout());
     }
 
     [Fact]
@@ -55,7 +56,7 @@ public sealed class HandlerTokenTests
             return wasCanceled ? "canceled" : "undone";
         });
 
-        (await app.Sender.Send(new Pay(1)).WaitAsync(TimeSpan.FromSeconds(30))).ShouldBe("undone");
+        (await app.Sender.Send(new Pay(1)).WithTestTimeout()).ShouldBe("undone");
     }
 
     private static TestApp CreateApp(Type behavior)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
@@ -90,7 +91,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
         _app.Time.Advance(MaxHold);
 
         // The cancellation token is canceled on the thread pool, so more items can arrive until then.
-        var lost = await Should.ThrowAsync<LockLostException>(ReadToTheEndAsync().WaitAsync(TimeSpan.FromSeconds(30)));
+        var lost = await Should.ThrowAsync<LockLostException>(ReadToTheEndAsync().WithTestTimeout());
         lost.Name.ShouldBe("report");
 
         async Task ReadToTheEndAsync()

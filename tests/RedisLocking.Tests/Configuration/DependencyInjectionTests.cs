@@ -118,7 +118,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         builder.Services.AddRedisLocking("127.0.0.1:1", options => options.OperationDeadline = TimeSpan.FromMilliseconds(300));
         using var host = builder.Build();
 
-        await host.StartAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await host.StartAsync().WithTestTimeout();
 
         var locks = host.Services.GetRequiredService<ILockProvider>();
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());

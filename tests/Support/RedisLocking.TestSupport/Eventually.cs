@@ -5,12 +5,10 @@ namespace RedisLocking.TestSupport;
 /// <summary>Polls for a condition that another thread, process, or server is expected to make true.</summary>
 public static class Eventually
 {
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Waits until the condition is true.</summary>
     /// <param name="condition">The condition, which is checked every 10 ms.</param>
     /// <param name="expectation">A description of the condition, for the exception message.</param>
-    /// <param name="within">The maximum wait time. The default is 30 seconds.</param>
+    /// <param name="within">The maximum wait time. The default is one minute.</param>
     /// <exception cref="TimeoutException">The condition didn't become true in time.</exception>
     public static Task BecomesTrueAsync(Func<bool> condition, string expectation, TimeSpan? within = null) =>
         BecomesTrueAsync(() => Task.FromResult(condition()), expectation, within);
@@ -18,7 +16,7 @@ public static class Eventually
     /// <inheritdoc cref="BecomesTrueAsync(Func{bool}, string, TimeSpan?)"/>
     public static async Task BecomesTrueAsync(Func<Task<bool>> condition, string expectation, TimeSpan? within = null)
     {
-        var limit = within ?? DefaultTimeout;
+        var limit = within ?? TestTimeouts.EventTimeout;
         var waited = Stopwatch.StartNew();
         while (!await condition())
         {

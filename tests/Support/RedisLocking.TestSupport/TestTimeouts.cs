@@ -9,8 +9,8 @@ public static class TestTimeouts
     /// <summary>The deadline for calls to a running server. On a busy machine, a provider's first call can exceed the default deadline.</summary>
     public static readonly TimeSpan ServerCall = TimeSpan.FromSeconds(20);
 
-    // The timeout for one event. It must be shorter than the long TTLs and waits in the tests, or an expiration could be mistaken for a release.
-    private static readonly TimeSpan EventTimeout = TimeSpan.FromSeconds(60);
+    /// <summary>The timeout for one event. It must be shorter than the long TTLs and waits, or an expiration could be mistaken for a release.</summary>
+    public static readonly TimeSpan EventTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits up to one minute for the task to complete.</summary>
     public static Task WithTestTimeout(this Task task) => task.WaitAsync(EventTimeout);

@@ -6,7 +6,7 @@ namespace RedisLocking.TestSupport.Tests.Network;
 [Tier.System]
 public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeout = TestTimeouts.EventTimeout;
 
     private readonly TcpProxy _proxy = TcpProxy.Start(redis.Server.Port);
     private readonly string _key = Guid.NewGuid().ToString();

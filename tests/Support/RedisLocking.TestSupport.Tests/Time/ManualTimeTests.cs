@@ -117,7 +117,7 @@ public sealed class ManualTimeTests
         using var timer = _time.CreateTimer(
             _ => fired.SetResult(Environment.CurrentManagedThreadId), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
 
-        await fired.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await fired.Task.WithTestTimeout();
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class ManualTimeTests
         await _time.UntilArmedAsync(2);
 
         _time.Advance(TimeSpan.FromHours(1));
-        await delay.WaitAsync(TimeSpan.FromSeconds(30));
+        await delay.WithTestTimeout();
         cancellation.IsCancellationRequested.ShouldBeFalse();
 
         _time.Advance(TimeSpan.FromHours(1));

@@ -8,8 +8,6 @@ namespace RedisLocking.TestSupport;
 /// </remarks>
 public sealed class ManualTime : TimeProvider
 {
-    private static readonly TimeSpan ArmTimeout = TimeSpan.FromSeconds(30);
-
     private static readonly TimeSpan SlowAdvanceStep = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
@@ -85,7 +83,7 @@ public sealed class ManualTime : TimeProvider
 
     /// <summary>Waits until the specified number of timers is pending, so that a test doesn't advance the clock too early.</summary>
     public Task UntilArmedAsync(int timers = 1) =>
-        Eventually.BecomesTrueAsync(() => ArmedTimers >= timers, $"{timers} timers were armed", ArmTimeout);
+        Eventually.BecomesTrueAsync(() => ArmedTimers >= timers, $"{timers} timers were armed");
 
     /// <summary>
     /// Advances the clock at one tenth of real time until the task completes. Use this method for code that delays between retries while it waits for

@@ -34,7 +34,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     {
         var command = new Command("dotnet", [workerPath, connectionString, .. arguments]);
         var worker = new WorkerProcess(ServerProcess.StartInteractive(command));
-        (await worker.NextLineAsync()).ShouldBe("ready");
+        var firstLine = await worker._process.StandardOutput.ReadLineAsync().WaitAsync(TestTimeouts.LongOperation);
+        firstLine.ShouldBe("ready");
         return worker;
     }
 
