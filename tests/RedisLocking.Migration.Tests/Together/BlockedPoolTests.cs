@@ -19,7 +19,6 @@ public sealed class BlockedPoolTests
         // Wait for one expiry, so that the leases depend on extensions by the time the pool is blocked.
         await Task.Delay(ExpiryMilliseconds);
 
-        using var pauses = new PauseDetector();
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
@@ -27,21 +26,23 @@ public sealed class BlockedPoolTests
         // These are the keys of the old libraries. RedLock.net adds the prefix "redlock:" to the lock name.
         var expiredAt = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
 
-        // For each lost lease, the worker prints "lost NAME TIMESTAMP".
+        // For each lost lease, the worker prints "lost NAME TIMESTAMP PAUSE".
         Dictionary<string, long> lostAt = [];
+        Dictionary<string, TimeSpan> workerPauses = [];
         string[] leaseNames = ["mutex", "reader", "writer", "permit", "redlock"];
         while (lostAt.Count < leaseNames.Length)
         {
             var line = await worker.NextLineAsync();
-            if (line.Split(' ') is not ["lost", var name, var timestamp])
+            if (line.Split(' ') is not ["lost", var name, var timestamp, var pause])
                 break;
 
             lostAt[name] = long.Parse(timestamp, CultureInfo.InvariantCulture);
+            workerPauses[name] = TimeSpan.Parse(pause, CultureInfo.InvariantCulture);
         }
 
         lostAt.Keys.ShouldBe(leaseNames, ignoreOrder: true);
-        TimeProvider.System.GetElapsedTime(expiredAt[0], lostAt["mutex"]).ShouldBeLessThan(pauses.GetMaxPause());
-        TimeProvider.System.GetElapsedTime(expiredAt[1], lostAt["redlock"]).ShouldBeLessThan(pauses.GetMaxPause());
+        TimeProvider.System.GetElapsedTime(expiredAt[0], lostAt["mutex"]).ShouldBeLessThan(workerPauses["mutex"]);
+        TimeProvider.System.GetElapsedTime(expiredAt[1], lostAt["redlock"]).ShouldBeLessThan(workerPauses["redlock"]);
     }
 
     private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)

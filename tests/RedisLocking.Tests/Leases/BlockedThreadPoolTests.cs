@@ -8,8 +8,9 @@ namespace RedisLocking.Tests.Leases;
 [Tier.System]
 public sealed class BlockedThreadPoolTests
 {
-    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan BlockDuration = TimeSpan.FromSeconds(8);
+    // The safety margin is a fraction of the TTL. It must exceed the scheduling delays that the worker's PauseDetector ignores.
+    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BlockDuration = TimeSpan.FromSeconds(25);
 
     [Fact]
     public async Task Provider_with_a_library_managed_client_renews_leases_and_signals_losses_while_the_thread_pool_is_blocked()
@@ -24,7 +25,7 @@ public sealed class BlockedThreadPoolTests
 
         var lost = new List<string>();
 
-        // The worker prints "lost NAME TIMESTAMP" for each lost lease, and then "ended".
+        // The worker prints "lost NAME TIMESTAMP PAUSE" for each lost lease, and then "ended".
         for (var line = await worker.NextLineAsync(); line != "ended"; line = await worker.NextLineAsync())
             lost.Add(line.Split(' ')[1]);
 
@@ -39,7 +40,6 @@ public sealed class BlockedThreadPoolTests
         await BlockAsync(worker);
         await using var locks = Providers.Open(server);
 
-        using var pauses = new PauseDetector();
         Dictionary<string, long> acquiredAt = [];
         foreach (var name in new[] { "kept", "run", "one" })
         {
@@ -50,15 +50,17 @@ public sealed class BlockedThreadPoolTests
         }
 
         Dictionary<string, long> lostAt = [];
+        Dictionary<string, TimeSpan> workerPauses = [];
         while (lostAt.Count < 4)
         {
             var line = await worker.NextLineAsync();
-            if (line.Split(' ') is not ["lost", var name, var at])
+            if (line.Split(' ') is not ["lost", var name, var at, var pause])
                 break;
             lostAt[name] = long.Parse(at, CultureInfo.InvariantCulture);
+            workerPauses[name] = TimeSpan.Parse(pause, CultureInfo.InvariantCulture);
         }
         foreach (var (name, at) in acquiredAt)
-            TimeProvider.System.GetElapsedTime(at, lostAt[name]).ShouldBeLessThan(pauses.GetMaxPause(), name);
+            TimeProvider.System.GetElapsedTime(at, lostAt[name]).ShouldBeLessThan(workerPauses[name], name);
     }
 
     private static Task<WorkerProcess> StartAsync(RedisServer server, string client) =>

@@ -1,5 +1,5 @@
-using System.Globalization;
 using Medallion.Threading.Redis;
+using RedisLocking.TestSupport;
 using RedisLocking.TestWorker.Starvation;
 using RedLockNet.SERedis;
 using RedLockNet.SERedis.Configuration;
@@ -9,7 +9,7 @@ namespace RedisLocking.TestWorker.Migration;
 
 /// <summary>
 /// Acquires each lock type with <c>TogetherWith</c>, and writes "ready". After one input line, it blocks its thread pool and writes "blocked".
-/// It writes <c>lost NAME TIMESTAMP</c> for each lost lease, and exits after the next input line.
+/// It writes a <see cref="LossReport"/> for each lost lease, and exits after the next input line.
 /// </summary>
 internal static class StarvedMigrant
 {
@@ -26,12 +26,13 @@ internal static class StarvedMigrant
             both.Mutex("mutex"), both.ReadLock("reader"), both.WriteLock("writer"), both.Semaphore("permit", 1),
             provider.TogetherWith(redLocks).Mutex("redlock", new LeaseOptions { Ttl = expiry }),
         ];
+        Dictionary<string, ILockLease> leases = [];
         foreach (var distributedLock in locks)
-        {
-            var lease = await distributedLock.AcquireAsync(timeout);
-            lease.Lost.Register(
-                () => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {distributedLock.Name} {TimeProvider.System.GetTimestamp()}")));
-        }
+            leases[distributedLock.Name.Value] = await distributedLock.AcquireAsync(timeout);
+
+        using var pauses = new PauseDetector();
+        foreach (var (name, lease) in leases)
+            lease.Lost.Register(() => LossReport.Print(name, pauses));
 
         await Task.Factory.StartNew(Block, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }

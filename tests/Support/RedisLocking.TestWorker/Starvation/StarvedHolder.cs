@@ -1,11 +1,11 @@
-using System.Globalization;
+using RedisLocking.TestSupport;
 using StackExchange.Redis;
 
 namespace RedisLocking.TestWorker.Starvation;
 
 /// <summary>
 /// Holds locks while every thread pool thread is blocked. It prints <c>ready</c> after acquiring the locks, and waits for an input line. It then
-/// prints <c>blocked</c>, <c>lost NAME TIMESTAMP</c> for each canceled token, and finally <c>ended</c>.
+/// prints <c>blocked</c>, a <see cref="LossReport"/> for each canceled token, and finally <c>ended</c>.
 /// </summary>
 /// <remarks>
 /// The locks are <c>kept</c>, <c>limited</c> (with MaxHold), <c>run</c> (observed through the RunAsync cancellation token), and <c>one</c> and
@@ -59,6 +59,7 @@ internal static class StarvedHolder
 
     private static void Watch(Dictionary<string, CancellationToken> tokens, TimeSpan duration)
     {
+        using var pauses = new PauseDetector();
         Console.WriteLine("blocked");
         var started = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(started) < duration)
@@ -68,7 +69,7 @@ internal static class StarvedHolder
                 if (!token.IsCancellationRequested)
                     continue;
                 tokens.Remove(name);
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {name} {TimeProvider.System.GetTimestamp()}"));
+                LossReport.Print(name, pauses);
             }
 
             Thread.Sleep(1);
