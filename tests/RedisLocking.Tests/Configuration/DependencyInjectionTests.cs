@@ -23,10 +23,11 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         {
             ["Locks:ConnectionString"] = redis.Server.ConnectionString,
             ["Locks:KeyPrefix"] = _prefix,
-            ["Locks:Ttl"] = "00:00:10",
+            ["Locks:Ttl"] = "00:10:00",
         }).Build();
 
-        await AssertProviderWorksAsync(services => services.AddRedisLocking(configuration.GetSection("Locks")), maxTtlMilliseconds: 10_000);
+        await AssertProviderWorksAsync(
+            services => services.AddRedisLocking(configuration.GetSection("Locks")), minTtlMilliseconds: 500_000, maxTtlMilliseconds: 600_000);
     }
 
     [Fact]
@@ -124,7 +125,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());
     }
 
-    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int maxTtlMilliseconds = 30_000)
+    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int minTtlMilliseconds = 1, int maxTtlMilliseconds = 30_000)
     {
         var builder = Host.CreateApplicationBuilder();
         configureServices(builder.Services);
@@ -133,7 +134,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         {
             await host.StartAsync();
             var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TestTimeouts.ServerCall);
-            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, maxTtlMilliseconds);
+            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(minTtlMilliseconds, maxTtlMilliseconds);
             await lease.DisposeAsync();
             await host.StopAsync();
         }

@@ -22,7 +22,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leader_is_stored_as_a_lock_and_a_hash_that_identifies_its_lease()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
+            .CampaignAsync("server-1").WithTestTimeout();
 
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", LockKey, LeaderKey], ignoreOrder: true);
         (await Server.CliAsync("GET", LockKey)).Text.ShouldBe(leadership.LeaseId);
@@ -32,8 +33,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         (await Server.CliAsync("HMGET", LeaderKey, "id", "token", "value", "revision"))
             .Texts.ShouldBe([leadership.LeaseId, $"{leadership.FencingToken}", "server-1", "1"]);
 
-        // The hash outlives the lock by another TTL, which is 30 seconds by default.
-        (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(50_000, 60_000);
+        // The hash outlives the lock by another TTL.
+        (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(500_000, 600_000);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ namespace RedisLocking.Tests.Mutexes;
 public sealed class ForeignLockTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongTtl = TimeSpan.FromMinutes(10);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -49,7 +50,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     [Fact]
     public async Task Release_does_not_delete_a_lock_that_another_caller_acquired()
     {
-        await using var locks = Open();
+        await using var locks = Open(LongTtl);
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
 
@@ -61,7 +62,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     [Fact]
     public async Task Release_returns_false_when_the_lock_key_became_a_list()
     {
-        await using var locks = Open();
+        await using var locks = Open(LongTtl);
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await Server.CliAsync("DEL", Key);
         await Server.CliAsync("RPUSH", Key, "x");

@@ -15,13 +15,13 @@ public sealed class LayoutTests(RedisServerFixture redis)
     public async Task Held_lock_is_one_key_with_a_TTL_and_a_value_that_identifies_its_holder()
     {
         await using var locks = Open();
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        await using var lease = await locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) }).AcquireAsync(TimeSpan.Zero);
 
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{{order:42}}"], ignoreOrder: true);
         var value = (await Server.CliAsync("GET", $"{_prefix}:{{order:42}}")).Text!;
         value.ShouldBe(lease.LeaseId);
         value.ShouldMatch($"^v1/[A-Za-z0-9._-]+/{Environment.ProcessId}/[a-z0-9]{{12}}/[0-9]+$");
-        (await Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(25_000, 30_000);
+        (await Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(500_000, 600_000);
         (await Server.CliAsync("GET", $"{_prefix}:token")).Text.ShouldBe(lease.FencingToken.ToString());
     }
 

@@ -52,12 +52,12 @@ internal sealed class PermitStore : IAsyncDisposable
     /// Tries to acquire the lock without joining the queue. Returns the token, or the negated number of milliseconds for which the lock is still
     /// held.
     /// </summary>
-    public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, TokenCount: 1));
+    public Task<long> AcquireAsync(string id, int ttl = 600_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, TokenCount: 1));
 
     /// <summary>Acquires the lock or joins the queue for all IDs in one call, because separate calls could reach Redis in any order.</summary>
     public async Task<AcquireReply[]> JoinInOneCallAsync(params string[] ids)
     {
-        const int TtlMilliseconds = 60_000;
+        const int TtlMilliseconds = 600_000;
         const int TokenCount = 1;
         const int HandoffWindowMilliseconds = 1000;
         const int ProviderStartTime = 0;
@@ -79,18 +79,18 @@ internal sealed class PermitStore : IAsyncDisposable
     public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, terms: default);
 
     /// <summary>Renews the lease. Returns 1 if it's still held, or 0 otherwise.</summary>
-    public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, TokenCount: 0));
+    public Task<long> RenewAsync(string id, int ttl = 600_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, TokenCount: 0));
 
     public async Task<AcquireReply> PollAsync(string id, bool joins = true)
     {
-        var result = await _store.PollAsync(new PollRequest(Keys, id, TimeSpan.FromSeconds(60), TokenCount: 1, joins, _clock.Now + Deadline));
+        var result = await _store.PollAsync(new PollRequest(Keys, id, TimeSpan.FromMinutes(10), TokenCount: 1, joins, _clock.Now + Deadline));
         return result.GetReply();
     }
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 
     public Task<ExtendReply> ExtendAsync(string id, params string[] otherIds) =>
-        _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline, otherIds);
+        _store.ExtendAsync(Keys, id, TimeSpan.FromMinutes(10), tokens: 1, _clock.Now + Deadline, otherIds);
 
     /// <summary>Returns the holders in order of expiration.</summary>
     public async Task<string[]> GetHoldersAsync() =>

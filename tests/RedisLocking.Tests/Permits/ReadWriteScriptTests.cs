@@ -39,14 +39,14 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.AcquireAsync(ReaderA);
         await _store.AcquireAsync(ReaderB);
 
-        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-60_000, -1);
+        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-600_000, -1);
         await _store.ReleaseAsync(ReaderA);
-        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-60_000, -1);
+        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-600_000, -1);
         await _store.ReleaseAsync(ReaderB);
         (await _store.AcquireAsync(WriterA)).ShouldBeGreaterThan(0);
 
-        (await _store.AcquireAsync(ReaderC)).ShouldBeInRange(-60_000, -1);
-        (await _store.AcquireAsync(WriterB)).ShouldBeInRange(-60_000, -1);
+        (await _store.AcquireAsync(ReaderC)).ShouldBeInRange(-600_000, -1);
+        (await _store.AcquireAsync(WriterB)).ShouldBeInRange(-600_000, -1);
         (await _store.GetHoldersAsync()).ShouldBe([WriterA]);
     }
 
@@ -69,12 +69,12 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Conflict_with_multiple_holders_reports_the_earliest_expiration()
     {
-        await _store.AcquireAsync(ReaderA, ttl: 50_000);
-        await _store.AcquireAsync(ReaderB, ttl: 9_000);
+        await _store.AcquireAsync(ReaderA, ttl: 500_000);
+        await _store.AcquireAsync(ReaderB, ttl: 180_000);
 
-        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-9_000, -1);
+        (await _store.AcquireAsync(WriterA)).ShouldBeInRange(-180_000, -1);
 
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(9_001, 50_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(180_001, 500_000);
     }
 
     [Fact]
@@ -172,10 +172,10 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Renew_resets_the_TTL_and_does_not_recreate_a_deleted_lock()
     {
-        await _store.AcquireAsync(ReaderA, ttl: 2_000);
+        await _store.AcquireAsync(ReaderA, ttl: 120_000);
 
         (await _store.RenewAsync(ReaderA)).ShouldBe(1);
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(30_000, 60_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(300_000, 600_000);
         await Server.CliAsync("DEL", _store.Keys.Lock);
         (await _store.RenewAsync(ReaderA)).ShouldBe(0);
 
@@ -200,7 +200,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         replies.Select(reply => reply.Status).ShouldBe(
             [AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
         replies.Select(reply => reply.WaitersAhead).ShouldBe([0, 0, 1, 2]);
-        replies[1].TokenOrTtl.ShouldBeInRange(30_000, 60_000);
+        replies[1].TokenOrTtl.ShouldBeInRange(300_000, 600_000);
         (await _store.GetWaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
     }
@@ -217,7 +217,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.PollAsync(WriterB, joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
         (await _store.GetWaitersAsync()).ShouldBe([ReaderC]);
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeGreaterThan(30_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeGreaterThan(300_000);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.AcquireAsync(PermitId(1, of: 2))).ShouldBeGreaterThan(0);
         (await _store.AcquireAsync(PermitId(2, of: 2))).ShouldBeGreaterThan(0);
 
-        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeInRange(-60_000, -1);
+        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeInRange(-600_000, -1);
         await _store.ReleaseAsync(PermitId(1, of: 2));
         (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeGreaterThan(0);
     }
@@ -50,7 +50,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.JoinInOneCallAsync(ids);
 
         (await _store.GetHoldersAsync()).ShouldBe(ids[..holderCount], ignoreOrder: true);
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 60_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 600_000);
     }
 
     [Theory]

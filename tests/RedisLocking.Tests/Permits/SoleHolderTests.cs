@@ -24,10 +24,10 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Sole_holder_is_stored_as_a_string_with_its_TTL_until_it_releases(string sequence)
     {
         var id = PermitStore.CreateLeaseId("aaa", sequence);
-        await _store.AcquireAsync(id, ttl: 5_000);
+        await _store.AcquireAsync(id, ttl: 300_000);
 
         (await Server.CliAsync("GET", _store.Keys.Lock)).Text.ShouldBe(id);
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 5_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 300_000);
         (await _store.RenewAsync(id)).ShouldBe(1);
         (await Server.CliAsync("TYPE", _store.Keys.Lock)).Text.ShouldBe("string");
         (await _store.ReleaseAsync(id)).ShouldBe(1);
@@ -38,11 +38,11 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
     [Fact]
     public async Task Second_reader_does_not_shorten_the_lease_of_the_first()
     {
-        await _store.AcquireAsync(ReaderA, ttl: 50_000);
-        await _store.AcquireAsync(ReaderB, ttl: 9_000);
+        await _store.AcquireAsync(ReaderA, ttl: 500_000);
+        await _store.AcquireAsync(ReaderB, ttl: 180_000);
 
-        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderA)).TotalMilliseconds.ShouldBeInRange(20_000, 50_000);
-        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderB)).TotalMilliseconds.ShouldBeInRange(-1, 9_000);
+        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderA)).TotalMilliseconds.ShouldBeInRange(200_000, 500_000);
+        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderB)).TotalMilliseconds.ShouldBeInRange(1, 180_000);
         (await _store.RenewAsync(ReaderA)).ShouldBe(1);
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(1);
         (await _store.GetHoldersAsync()).ShouldBe([ReaderB]);
@@ -67,7 +67,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         await Server.CliAsync("PERSIST", _store.Keys.Lock);
 
         // A conflict returns the negated time until the holder expires, which now exceeds the holder's original TTL.
-        (await _store.AcquireAsync(ReaderA)).ShouldBeLessThan(-60_000);
+        (await _store.AcquireAsync(ReaderA)).ShouldBeLessThan(-600_000);
         (await _store.ReleaseAsync(WriterA)).ShouldBe(1);
         (await _store.AcquireAsync(ReaderA)).ShouldBeGreaterThan(0);
     }

@@ -60,12 +60,12 @@ public sealed class SessionScriptTests : IAsyncLifetime
     public async Task Poll_for_the_lock_of_a_live_session_queues_with_the_remaining_session_TTL(string waiterMarker)
     {
         await HoldAsync(RemoteId + waiterMarker);
-        await OpenSessionAsync(RemoteId, TimeSpan.FromSeconds(50));
+        await OpenSessionAsync(RemoteId, TimeSpan.FromMinutes(5));
 
         var reply = await PollAsync(_plainStore, "v1/here/1/ccc/1");
 
         reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
-        reply.TokenOrTtl.ShouldBeInRange(1, 50_000);
+        reply.TokenOrTtl.ShouldBeInRange(1, 300_000);
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(RemoteId + "+");
     }
 
@@ -83,10 +83,10 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Fact]
     public async Task Poll_for_a_lock_that_expires_before_its_session_queues_with_the_remaining_lock_TTL()
     {
-        await HoldAsync(RemoteId, TimeSpan.FromSeconds(50));
+        await HoldAsync(RemoteId, TimeSpan.FromMinutes(5));
         await OpenSessionAsync(RemoteId, Ttl);
 
-        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).TokenOrTtl.ShouldBeInRange(1, 50_000);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).TokenOrTtl.ShouldBeInRange(1, 300_000);
     }
 
     [Theory]

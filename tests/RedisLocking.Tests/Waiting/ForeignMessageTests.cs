@@ -36,7 +36,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         await using var next = await Peer.OpenAsync(Server, _prefix);
         var key = $"{_prefix}:{{order:42}}";
         var id = $"v1/x/1/{peer.ProviderId}/999";
-        await Server.CliAsync("SET", key, id, "PX", "60000");
+        await Server.CliAsync("SET", key, id, "PX", "600000");
         var waiting = next.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(key);
 
@@ -79,7 +79,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         var id = $"v1/x/1/{peer.ProviderId}/998";
         var key = $"{_prefix}:{{order:42}}";
-        await Server.CliAsync("SET", key, id, "PX", "60000");
+        await Server.CliAsync("SET", key, id, "PX", "600000");
         message = message.Replace("ID", id).Replace("KEY", key).Replace("PREFIX", _prefix);
 
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, message)).Number.ShouldBe(1);
@@ -100,7 +100,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     private async Task<string> SendHandoffAsync(Peer peer, string key)
     {
         var id = $"v1/x/1/{peer.ProviderId}/999";
-        await Server.CliAsync("SET", key, id, "PX", "60000");
+        await Server.CliAsync("SET", key, id, "PX", "600000");
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 {id} {key}")).Number.ShouldBe(1);
         return id;
     }

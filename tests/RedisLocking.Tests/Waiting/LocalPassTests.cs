@@ -114,7 +114,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var longer = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) }).AcquireAsync(LongWait).AsTask();
-        var shorter = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(LongWait).AsTask();
+        var shorter = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(2) }).AcquireAsync(LongWait).AsTask();
 
         await holder.DisposeAsync();
 
@@ -126,7 +126,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
         await using (await shorter.WithTestTimeout())
         {
-            (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 5_000);
+            (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 120_000);
         }
 
         here.CountHandoffs("local").ShouldBe(0);

@@ -15,7 +15,7 @@ namespace RedisLocking.Tests.Waiting;
 public sealed class PollScriptTests : IAsyncLifetime
 {
     private const string HolderId = "v1/other/1/zzz/1";
-    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);
 
     private readonly string _prefix = Providers.NewPrefix();
     private readonly RedisServerFixture _redis;
@@ -57,7 +57,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1));
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(30_000, 60_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(300_000, 600_000);
 
         // The reply has the first of the five reserved tokens, and the counter has the last.
         (await Server.CliAsync("GET", $"{_prefix}:token")).Number.ShouldBe(reply.TokenOrTtl + 4);
@@ -74,13 +74,13 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         first.ShouldSatisfyAllConditions(
             () => first.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
-            () => first.TokenOrTtl.ShouldBeInRange(30_000, 60_000),
+            () => first.TokenOrTtl.ShouldBeInRange(300_000, 600_000),
             () => first.WaitersAhead.ShouldBe(0));
         second.WaitersAhead.ShouldBe(1);
 
         // A trailing "+" marks a lock that has waiters.
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(HolderId + "+");
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(300_000);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
         reply.TokenOrTtl.ShouldBeGreaterThan(handoffToken);
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(300_000);
     }
 
     [Theory]
@@ -163,7 +163,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1) + "+");
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(300_000);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class PollScriptTests : IAsyncLifetime
             (await Server.CliAsync("PTTL", _keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
 
             // Shorten the TTL, so that the next poll must reset it.
-            await Server.CliAsync("PEXPIRE", _keys.Queue, "5000");
+            await Server.CliAsync("PEXPIRE", _keys.Queue, "15000");
         }
     }
 
@@ -314,7 +314,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         var locks = Enumerable.Range(0, 256).Select(number => $"locks:{{{number}}}").ToArray();
         foreach (var key in locks)
         {
-            await server.CliAsync("SET", key, HolderId + "+", "PX", "60000");
+            await server.CliAsync("SET", key, HolderId + "+", "PX", "600000");
             await server.CliAsync("ZADD", $"{key}:queue", "1", CreateId("oaa", 1));
         }
 
@@ -336,7 +336,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         return result.GetReply();
     }
 
-    private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, HolderId, "PX", "60000");
+    private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, HolderId, "PX", "600000");
 
     private async Task ReleaseAsync() => (await _store.LeaveAsync(_keys, HolderId)).ShouldBeTrue();
 }
