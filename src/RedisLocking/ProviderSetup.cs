@@ -59,6 +59,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         Connection = connection,
         OutageLog = OutageLog,
         ReleasesInBackground = options.ReleaseInBackground,
+        HandoffWindowOverride = options.HandoffWindowOverride,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
         Rules = new FlowRules(options.Deadlocks, Logger, CreateLockOrderMonitorIfEnabled()),
     };

@@ -16,7 +16,12 @@ internal static class Providers
 
     public static RedisLockProvider Open(string connectionString, Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {
-        var options = new RedisLockOptions { ConnectionString = connectionString, UsesRecommendedDefaults = true };
+        var options = new RedisLockOptions
+        {
+            ConnectionString = connectionString,
+            UsesRecommendedDefaults = true,
+            HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier,
+        };
         configure?.Invoke(options);
         return new RedisLockProvider(options, time);
     }

@@ -222,6 +222,9 @@ public sealed class RedisLockOptions : IRedisOptions
     /// <summary>Gets or sets the timeout for replica acknowledgments. Tests set it so that they don't depend on the speed of the machine.</summary>
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Gets or sets a replacement for the handoff window. Tests set it because Redis expires a handoff in real time.</summary>
+    internal TimeSpan? HandoffWindowOverride { get; set; }
+
     /// <summary>
     /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>. Such an application might rely on that value to
     /// limit how long this process keeps a lock while another process waits, so <see cref="AdaptToLatency"/> defaults to false.

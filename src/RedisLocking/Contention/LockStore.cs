@@ -24,7 +24,7 @@ internal sealed class LockStore : ILockStore
     private readonly ScriptRunner _runner;
     private readonly LockScripts _scripts;
     private readonly BatchingQueue _acquires;
-    private readonly RedisValue _handoffWindow = LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
+    private readonly RedisValue _handoffWindow;
     private readonly RedisValue _queueTtl = LeaseClock.ToMilliseconds(WaitTimes.QueueTtl);
     private readonly RedisValue _wakeChannelPrefix;
     private readonly RedisValue _providerStartedAt;
@@ -43,6 +43,7 @@ internal sealed class LockStore : ILockStore
     {
         _runner = runner;
         _scripts = scripts;
+        _handoffWindow = LeaseClock.ToMilliseconds(WaitTimes.GetHandoffWindow(host));
         _wakeChannelPrefix = runner.Keys.WakeChannelPrefix;
         _providerStartedAt = host.StartedAt.ToUnixTimeMilliseconds();
         _sessionKeys = session is { } key ? [key] : [];
@@ -77,6 +78,9 @@ internal sealed class LockStore : ILockStore
 
     /// <summary>Gets the prefix of all wake channel names.</summary>
     public RedisValue WakeChannelPrefix => _wakeChannelPrefix;
+
+    /// <summary>Gets the handoff window in milliseconds.</summary>
+    public RedisValue HandoffWindow => _handoffWindow;
 
     public ICallQueue Acquires => _acquires;
 

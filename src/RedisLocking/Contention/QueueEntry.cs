@@ -67,7 +67,7 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
         if (HandoffToken is not { } handoffToken)
             return polledToken;
 
-        var isRecent = polledToken - handoffToken < WaitTimes.HandoffWindow.TotalMicroseconds;
+        var isRecent = polledToken - handoffToken < WaitTimes.GetHandoffWindow(coordinator.Host).TotalMicroseconds;
         return isRecent ? handoffToken : polledToken;
     }
 

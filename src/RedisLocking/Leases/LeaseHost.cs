@@ -30,6 +30,9 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public LockMetrics Metrics => metrics;
 
+    /// <summary>Gets the handoff window that a test has specified, or null to use the default.</summary>
+    public TimeSpan? HandoffWindowOverride { get; init; }
+
     public FlowRules Rules { get; init; } = new();
 
     public ILogger Logger => logger;

@@ -143,7 +143,7 @@ internal sealed class MultiLockAcquirer(
 
     private RedisValue[] CreateArguments(List<Participant> participants) =>
     [
-        LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow),
+        LeaseClock.ToMilliseconds(WaitTimes.GetHandoffWindow(host)),
         runner.Keys.WakeChannelPrefix,
         host.StartedAt.ToUnixTimeMilliseconds(),
         .. participants.SelectMany(participant => GetArguments(participant)),

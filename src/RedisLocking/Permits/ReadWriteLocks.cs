@@ -3,7 +3,6 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
-using RedisLocking.Waiting;
 
 namespace RedisLocking.Permits;
 
@@ -75,7 +74,7 @@ internal sealed class ReadWriteLocks
         var reply = await _store.RunOnLockAsync(
             _downgrade,
             writer.Keys,
-            [writer.Id, readerId, LeaseClock.ToMilliseconds(writer.Ttl), LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow), _store.WakeChannelPrefix],
+            [writer.Id, readerId, LeaseClock.ToMilliseconds(writer.Ttl), _store.HandoffWindow, _store.WakeChannelPrefix],
             deadline).ConfigureAwait(false);
         return (long)reply;
     }

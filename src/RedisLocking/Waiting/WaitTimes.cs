@@ -1,3 +1,5 @@
+using RedisLocking.Leases;
+
 namespace RedisLocking.Waiting;
 
 /// <summary>Defines the timing constants of the queue protocol. They must be the same in all processes that share a Redis server.</summary>
@@ -22,6 +24,9 @@ internal static class WaitTimes
 
     /// <summary>How long a process that has just released a lock on a quorum lets other processes try first.</summary>
     public static readonly TimeSpan QuorumYieldTime = TimeSpan.FromMilliseconds(6);
+
+    /// <summary>Returns how long a provider's scripts reserve a lock for a waiter. That's <see cref="HandoffWindow"/>, except in tests.</summary>
+    public static TimeSpan GetHandoffWindow(LeaseHost host) => host.HandoffWindowOverride ?? HandoffWindow;
 
     /// <summary>
     /// Returns the maximum interval between keep-alives while messages are known to arrive. A waiter is delayed by this long only if the lock's key

@@ -29,7 +29,7 @@ internal sealed class PermitStore : IAsyncDisposable
         Server = server;
         Prefix = prefix ?? Providers.NewPrefix();
         _connection = RedisConnection.Create(server.ConnectionString, _clock, NullLogger.Instance);
-        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
+        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance) { HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier };
         var keySpace = new KeySpace(Prefix);
         _store = new LockStore(PermitScripts.Default, new ScriptRunner(_connection, keySpace, _clock), _host, Deadline);
         Keys = keySpace.ForLock("catalog");
@@ -59,7 +59,6 @@ internal sealed class PermitStore : IAsyncDisposable
     {
         const int TtlMilliseconds = 600_000;
         const int TokenCount = 1;
-        const int HandoffWindowMilliseconds = 1000;
         const int ProviderStartTime = 0;
         const int QueueTtlMilliseconds = 30_000;
 
@@ -68,7 +67,7 @@ internal sealed class PermitStore : IAsyncDisposable
         var replies = await _store.RunIdempotentAsync(
             PermitScripts.Default.Acquire,
             _ => [CounterKey, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
-            [TtlMilliseconds, TokenCount, HandoffWindowMilliseconds, _store.WakeChannelPrefix, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);
+            [TtlMilliseconds, TokenCount, _store.HandoffWindow, _store.WakeChannelPrefix, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);
 
         // The script packs its replies into one string of big-endian 64-bit integers.
         var packedReplies = (byte[])replies!;

@@ -131,7 +131,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.GetHoldersAsync()).ShouldBe([ReaderA, ReaderB], ignoreOrder: true);
         (await _store.GetWaitersAsync()).ShouldBe([WriterB, ReaderC]);
-        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 1_000);
+        (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, HandoffWindows.ExtendedMilliseconds);
     }
 
     [Fact]
@@ -144,7 +144,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(2);
 
         var token = (await Server.CliAsync("GET", _store.CounterKey)).Text;
-        (await listening.ReadAsync()).Texts.ShouldBe(["message", $"{_store.Prefix}:wake:bbb", $"v1 {token} 1000 {WriterB} {_store.Keys.Lock}"]);
+        (await listening.ReadAsync()).Texts.ShouldBe(
+            ["message", $"{_store.Prefix}:wake:bbb", $"v1 {token} {HandoffWindows.ExtendedMilliseconds} {WriterB} {_store.Keys.Lock}"]);
     }
 
     [Fact]

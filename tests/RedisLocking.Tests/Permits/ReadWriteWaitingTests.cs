@@ -96,7 +96,9 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [InlineData("write")]
     public async Task Handoff_in_flight_to_a_canceled_reader_or_writer_goes_to_the_next_waiter(string kind)
     {
-        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        // The handoff to B doesn't expire during the test, so C acquires the lock only if B releases it.
+        await using var holdingPeer = await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended);
+        var holder = await holdingPeer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var requested = kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog");
         var leaving = requested.AcquireAsync(LongWait, cancellation.Token).AsTask();
@@ -105,14 +107,12 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await Server.UntilQueuedAsync(Key, entries: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
-
-        // The handoff removes B from the queue. On a busy machine, the handoff itself can expire before the test observes it.
-        (await Server.GetQueueEntriesAsync(Key)).ShouldNotContain(entry => entry.Contains(_b.ProviderId, StringComparison.Ordinal));
+        await Server.UntilPermitHeldByAsync(Key, _b);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
 
-        var next = await waiting.WithTestTimeout();
+        var next = await waiting.WaitAsync(HandoffWindows.Extended / 2);
         _b.Network.PassReplies();
 
         // After this round trip, everything that was in flight to B has arrived.

@@ -35,7 +35,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
     {
         _redis = redis;
         _connection = RedisConnection.Create(redis.Server.ConnectionString, _clock, NullLogger.Instance);
-        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
+        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance) { HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier };
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
         _plainStore = new LockStore(MutexScripts.Default, _runner, _host, TestTimeouts.ServerCall);
@@ -111,7 +111,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/other/1/zzz/1+");
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, 1_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, HandoffWindows.ExtendedMilliseconds);
     }
 
     [Fact]

@@ -20,9 +20,9 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
-        _b = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
-        _c = DisposeAfterTest(await Peer.OpenAsync(Server, time: new ManualTime()));
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended, time: _time));
+        _c = DisposeAfterTest(await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended, time: new ManualTime()));
     }
 
     [Fact]
@@ -57,12 +57,13 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token));
+        var mutex = _b.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) });
+        var leaving = await _b.JoinSlowlyAsync(() => mutex.AcquireAsync(LongWait, cancellation.Token));
         var next = await HandOffWithoutMessageAsync(holder);
 
         // Advance past the poll interval of 250 ms, so that B polls and accepts the handoff.
         _time.Advance(TimeSpan.FromMilliseconds(300));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the poll has extended the lock to the full TTL");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 300_000, "the poll has extended the lock to the full TTL");
 
         await cancellation.CancelAsync();
 

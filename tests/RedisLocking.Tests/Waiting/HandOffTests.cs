@@ -20,7 +20,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await OpenAsync();
         var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
-        await using var b = await Peer.OpenAsync(Server, _prefix, time: time);
+        await using var b = await Peer.OpenAsync(Server, _prefix, options => options.Ttl = TimeSpan.FromMinutes(10), time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
@@ -32,9 +32,34 @@ public sealed class HandOffTests(RedisServerFixture redis)
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
 
-        // The TTL is far above the one-second handoff window, so the waiter has extended it.
-        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(5_000);
+        // The TTL is far above the handoff window, so the waiter has extended it.
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(300_000);
         lease.ThrowIfLost();
+    }
+
+    [Fact]
+    public async Task Handoff_window_is_one_second_by_default()
+    {
+        await using var a = await Peer.OpenAsync(Server, _prefix, options => options.HandoffWindowOverride = null);
+        await using var b = await OpenAsync();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        await b.UntilJoinedAsync();
+        await using var subscriber = await Server.ConnectAsync();
+        await subscriber.SendAsync("SUBSCRIBE", b.WakeChannel);
+
+        await holder.DisposeAsync();
+
+        // The channel also carries the messages with which B tests its subscription.
+        string message;
+        do
+        {
+            message = (await subscriber.ReadAsync()).Texts[2]!;
+        }
+        while (!message.EndsWith(Key, StringComparison.Ordinal));
+
+        message.ShouldMatch("^v1 [0-9]+ 1000 ");
+        await using var lease = await waiting.WithTestTimeout();
     }
 
     [Fact]

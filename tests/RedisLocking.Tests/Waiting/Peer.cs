@@ -69,6 +69,7 @@ internal sealed class Peer : IAsyncDisposable
             KeyPrefix = prefix,
             OperationDeadline = Deadline,
             UsesRecommendedDefaults = true,
+            HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier,
         };
         configure?.Invoke(options);
         var locks = new RedisLockProvider(options, time, meterFactory: measured);

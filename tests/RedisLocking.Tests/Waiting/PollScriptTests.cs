@@ -30,7 +30,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         _redis = redis;
         _connection = RedisConnection.Create(redis.Server.ConnectionString, _clock, NullLogger.Instance);
-        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
+        _host = new LeaseHost(_clock, _metrics, NullLogger.Instance) { HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier };
         var keySpace = new KeySpace(_prefix);
         _store = new LockStore(MutexScripts.Default, new ScriptRunner(_connection, keySpace, _clock), _host, TestTimeouts.ServerCall);
         _keys = keySpace.ForLock("order:42");
@@ -123,7 +123,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         await PollAsync(CreateId("aaa", 1), joins: true);
         await ReleaseAsync();
         var handoffToken = (await Server.CliAsync("GET", $"{_prefix}:token")).Number;
-        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, 1_000);
+        (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, HandoffWindows.ExtendedMilliseconds);
 
         var reply = await PollAsync(CreateId("aaa", 1), joins: false);
 
@@ -147,7 +147,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         reply.ShouldSatisfyAllConditions(
             () => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
-            () => reply.TokenOrTtl.ShouldBeInRange(1, 1_000),
+            () => reply.TokenOrTtl.ShouldBeInRange(1, HandoffWindows.ExtendedMilliseconds),
             () => reply.WaitersAhead.ShouldBe(0));
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1) + "+");
     }
@@ -197,7 +197,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         var message = (await subscriber.ReadAsync()).Texts;
         var token = (await Server.CliAsync("GET", $"{_prefix}:token")).Text;
-        message.ShouldBe(["message", $"{_prefix}:wake:aaa", $"v1 {token} 1000 {CreateId("aaa", 1)} {_keys.Lock}"]);
+        message.ShouldBe(["message", $"{_prefix}:wake:aaa", $"v1 {token} {HandoffWindows.ExtendedMilliseconds} {CreateId("aaa", 1)} {_keys.Lock}"]);
     }
 
     [Fact]

@@ -20,7 +20,8 @@ public static class RunningTest
             throw new InvalidOperationException($"This test {action}, so its class or its method needs the attribute [Tier.{tier}].");
     }
 
-    internal static bool IsAtLeast(TestTier tier)
+    /// <summary>Determines whether the test has the specified tier or a higher one.</summary>
+    public static bool IsAtLeast(TestTier tier)
     {
         // Code that runs outside a test isn't restricted.
         if (Traits is not { } traits)
