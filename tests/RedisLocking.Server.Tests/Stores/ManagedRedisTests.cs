@@ -71,6 +71,7 @@ public sealed class ManagedRedisTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Eviction_policy_produces_a_warning_and_the_service_stays_ready()
     {
         await using var redis = await RedisServer.StartAsync(

@@ -10,6 +10,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class WrappedProviderTests
 {
     [Theory]
+    [NotOnGarnet]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Wrapped_provider_preserves_administration_idempotency_store_health_warning_and_TTL_limit(bool usesTogetherWith)

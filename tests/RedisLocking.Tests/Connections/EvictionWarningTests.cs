@@ -16,6 +16,7 @@ public sealed class EvictionWarningTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Theory]
+    [NotOnGarnet]
     [InlineData("volatile-lru", "100mb", true)]
     [InlineData("allkeys-lfu", "100mb", true)]
     [InlineData("volatile-lru", "0", false)]
@@ -43,6 +44,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Eviction_warning_is_reported_if_the_server_hides_its_memory_limit()
     {
         await using var server = await StartAsync("volatile-lru", "0");
@@ -82,6 +84,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Eviction_warning_is_cleared_after_the_policy_is_corrected()
     {
         var time = new ManualTime();
@@ -99,6 +102,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Eviction_check_ignores_a_rejected_INFO_command()
     {
         await using var server = await StartAsync("volatile-lru", "100mb");
@@ -113,6 +117,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Eviction_check_works_on_an_application_client_without_AllowAdmin()
     {
         await using var server = await StartAsync("volatile-lru", "100mb");

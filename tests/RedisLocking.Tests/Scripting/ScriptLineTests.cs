@@ -75,6 +75,7 @@ public sealed class ScriptLineTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Error_in_a_batch_includes_the_file_and_line()
     {
         // The acquire script calls PTTL for a held lock, which fails because the command is renamed.

@@ -39,6 +39,7 @@ public sealed class RedisServerTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Password_is_required_and_is_included_in_the_connection_string()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "open sesame" });
