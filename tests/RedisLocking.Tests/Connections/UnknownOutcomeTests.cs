@@ -33,6 +33,7 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
     }
 
     [Theory]
+    [Tier.System]
     [MemberData(nameof(KindsAndErrors))]
     public async Task Wait_fails_as_unavailable_for_any_client_exception(string kind, bool isCanceled)
     {

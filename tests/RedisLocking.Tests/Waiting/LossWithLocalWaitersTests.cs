@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Waiting;
 /// <summary>
 /// Verifies that when a lease is lost while other callers in the process wait, its holder is notified and the next waiter requests the lock.
 /// </summary>
-[Tier.Redis]
+[Tier.System]
 public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
@@ -35,7 +35,6 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
     }
 
     [Fact]
-    [Tier.System]
     public async Task Next_local_waiter_queues_for_a_lost_lock_that_another_process_acquired()
     {
         await using var here = await OpenAsync();
