@@ -6,7 +6,7 @@ namespace RedisLocking.Matrix.Tests;
 /// <summary>
 /// Runs each generated application with and without RedisLocking, and compares the results. <see cref="Allowances"/> lists the permitted differences.
 /// </summary>
-[Tier.System]
+[Tier.System, CpuIntensive]
 public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClassFixture<MatrixRun>
 {
     private static readonly Type[] EndpointDimensions =

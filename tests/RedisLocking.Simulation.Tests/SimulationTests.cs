@@ -16,6 +16,7 @@ public sealed class SimulationTests
     }
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [InlineData("13880")] // A handoff message arrives during shutdown, while the holder is still working.
     [InlineData("262436")] // A request resumes after a long pause and is rejected before its lease's timer fires.
     [InlineData("338561")] // A handoff message arrives while its provider closes.

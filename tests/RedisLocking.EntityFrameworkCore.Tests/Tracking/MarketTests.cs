@@ -112,5 +112,5 @@ public sealed class PostgreSqlMarketTests(Databases databases) : MarketTests(dat
 [Tier.System]
 public sealed class MySqlConnectorMarketTests(Databases databases) : MarketTests(databases, Provider.MySqlConnector);
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class SqliteMarketTests(Databases databases) : MarketTests(databases, Provider.Sqlite);

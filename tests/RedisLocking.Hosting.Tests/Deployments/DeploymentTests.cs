@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Hosting.Tests.Deployments;
 
 /// <summary>Repeatedly deploys three hosts with changed schedules, canaries, kills, outages and rollbacks, including to version 0.3.0.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class DeploymentTests
 {
     private const int Deployments = 40;

@@ -36,6 +36,7 @@ public sealed class CronScheduleTests
     }
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [InlineData("30 2 * * *")]
     [InlineData("0 2,3 * * *")]
     [InlineData("*/20 * * * *")]

@@ -26,6 +26,7 @@ public sealed class ScheduleOracleTests
 
     /// <summary>Version 0.3.0 passes the time zone to Cronos, and must select the same occurrences as newer processes.</summary>
     [Theory]
+    [Tier.System, CpuIntensive]
     [InlineData("Europe/Berlin")]
     [InlineData("America/New_York")]
     [InlineData("America/Santiago")]

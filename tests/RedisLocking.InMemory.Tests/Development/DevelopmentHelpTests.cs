@@ -68,6 +68,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     }
 
     [Fact]
+    [Tier.System, CpuIntensive]
     public async Task Hints_are_still_reported_after_thousands_of_lock_names()
     {
         // Exceed the 1,024 lock orders that the provider tracks.

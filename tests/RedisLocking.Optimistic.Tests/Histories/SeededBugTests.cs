@@ -10,21 +10,25 @@ public sealed class SeededBugTests
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_ignores_all_comparisons(int seed) =>
         AssertHasCycleAsync(new NoComparisonsStore(), StmIsolation.SerializableSnapshot, seed);
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_compares_only_written_keys(int seed) =>
         AssertHasCycleAsync(new WrittenKeysOnlyStore(), StmIsolation.Serializable, seed);
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_skips_the_first_comparison(int seed) =>
         AssertHasCycleAsync(new SkipFirstComparisonStore(), StmIsolation.Serializable, seed);
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_cycles_under_ReadCommitted(int seed) =>
         AssertHasCycleAsync(new RecordingStore(new InMemoryVersionedStore()), StmIsolation.ReadCommitted, seed);

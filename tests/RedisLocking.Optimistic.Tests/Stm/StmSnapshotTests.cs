@@ -17,6 +17,7 @@ public sealed class StmSnapshotTests
     private readonly FakeTimeProvider _time = new();
 
     [Theory]
+    [Tier.System, CpuIntensive]
     [InlineData(StmIsolation.SerializableSnapshot)]
     [InlineData(StmIsolation.Serializable)]
     public async Task Random_reads_under_random_writes_match_one_state_of_the_model(StmIsolation isolation)

@@ -5,7 +5,7 @@ using RedisLocking.Jobs;
 namespace RedisLocking.SetUp.Tests.Registrations;
 
 /// <summary>Compares the application code that runs during startup with the code that runs in the same application without the library.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class StartupOracleTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 96)];

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The steps that net11.sh and wine.sh share. Both run the demo, the tool and the quick tests of some projects on another runtime.
+# The steps that net11.sh and wine.sh share. Both run the demo, the tool and the quick and CPU-intensive tests of some projects on another runtime.
 
 . tests/Support/parts/jobs.sh
 . tests/System/platforms/runtimes.sh
@@ -47,6 +47,7 @@ run_stages() {
       *)
         mapfile -t arguments < <(filter_of only "$stage:quick")
         run_tests "$title" "$stage" "$@" "${arguments[@]}"
+        if has_cpu_intensive_tests "$stage"; then run_tests "$title (CPU-intensive)" "$stage" "$@" -trait Cost=CpuIntensive; fi
         ;;
     esac
   done

@@ -38,6 +38,10 @@ has_quick_tests() {
   has_tier "$1" Unit || has_tier "$1" Redis
 }
 
+has_cpu_intensive_tests() {
+  grep -rqE --include='*.cs' --exclude-dir={bin,obj} '^\s*\[.*\bCpuIntensive\b' "$(project_folder "$1")"
+}
+
 # belongs_to SUITE TARGET
 belongs_to() {
   case $1/$2 in

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Verifies what is stored, sent, and reported in every <see cref="Situation"/>. Set <c>UPDATE_ANSWER_TABLE=1</c> to regenerate the table.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class AnswerTableTests
 {
     private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";

@@ -13,7 +13,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>Two requests exclude each other if, and only if, ASP.NET Core gives their handlers equal values.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed partial class SpellingPropertyTests
 {
     private const int Seed = 56;
