@@ -48,6 +48,12 @@ internal sealed class ChildProcess : IAsyncDisposable
             RedirectStandardError = true,
         };
 
+        // The servers run for seconds and share their cores, so profiling their code and spinning their threads would only delay them.
+        start.Environment["DOTNET_TieredPGO"] = "0";
+        start.Environment["DOTNET_TC_CallCountThreshold"] = "0x4000";
+        start.Environment["DOTNET_gcServer"] = "0";
+        start.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
+
         var child = new ChildProcess($"{program} {arguments[0]}", start, onLine);
         child._process.Start();
         child._process.BeginOutputReadLine();
