@@ -59,8 +59,12 @@ internal sealed class Peer : IAsyncDisposable
     public static async Task<Peer> OpenUnsubscribedAsync(
         RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
-        foreach (var script in Scripts)
-            await server.CliAsync("SCRIPT", "LOAD", script.Text);
+        await using (var connection = await server.ConnectAsync())
+        {
+            foreach (var script in Scripts)
+                await connection.SendAsync("SCRIPT", "LOAD", script.Text);
+        }
+
         var network = TcpProxy.Start(server.Port);
         var measured = new Measurements();
         var options = new RedisLockOptions
