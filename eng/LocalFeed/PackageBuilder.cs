@@ -58,8 +58,12 @@ internal static partial class PackageBuilder
         if (version is not null)
             arguments.Add($"-p:Version={version}");
 
+        // Profile-guided optimization of MSBuild and the compiler costs more time than it saves in a single build.
+        var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = RepositoryRoot };
+        start.Environment["DOTNET_TieredPGO"] = "0";
+
         Console.WriteLine("Building the packages. This can take a few minutes.");
-        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = RepositoryRoot })!;
+        using var process = Process.Start(start)!;
         process.WaitForExit();
         if (process.ExitCode != 0)
             throw new InstallException("The packages couldn't be built. Your project wasn't changed.");
