@@ -3,7 +3,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Endpoints;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class KeyTests
 {
     private const string MalformedKey = """Key = {|RL0001:"{header:x"|}""";

@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Fencing;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class UnfencedWriteTests
 {
     [Theory]

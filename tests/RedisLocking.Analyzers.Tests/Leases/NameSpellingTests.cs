@@ -5,7 +5,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Leases;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class NameSpellingTests
 {
     private const string Noon = "2030-01-02T12:00:00.0000000Z";

@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Migrations;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class OldCallTests
 {
     [Theory]

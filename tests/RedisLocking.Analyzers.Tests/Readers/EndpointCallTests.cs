@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class EndpointCallTests
 {
     private const string Inner = """[Locked("a")] public virtual string Inner() => "";""";

@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class FencedAttributeTests
 {
     private const string Fenced = "{|RL0009:Fenced<int>|}";

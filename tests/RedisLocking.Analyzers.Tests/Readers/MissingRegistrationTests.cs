@@ -4,7 +4,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class MissingRegistrationTests
 {
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";

@@ -3,7 +3,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 namespace RedisLocking.Analyzers.Tests.Readers;
 
 /// <summary>Verifies that RL0009 isn't reported for an attribute that some code might read.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class ReadAttributeTests
 {
     private const string HostSetup =

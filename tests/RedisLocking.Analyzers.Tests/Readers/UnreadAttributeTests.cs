@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class UnreadAttributeTests
 {
     private const string Locked = """{|RL0009:Locked("a")|}""";

@@ -3,7 +3,7 @@ using RedisLocking.Analyzers.Tests.Readers;
 
 namespace RedisLocking.Analyzers.Tests.Requests;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class FastEndpointsRequestTests
 {
     private const string Cart = """[Locked("cart:{Id}")] record Cart(int Id);""";

@@ -2,7 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Requests;
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class InnerTests
 {
     private const string Types = """
