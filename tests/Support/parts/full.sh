@@ -5,7 +5,7 @@
 #
 # STAGE ci          "tests/run.sh ci"
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
-#       outages     every case of the outage oracle, and 20 planned failovers
+#       outages     every case of the outage oracle, every pair of outage conditions, and 20 planned failovers
 #       mysql       the fences on MySQL. CI runs them on MariaDB
 #       models      the models of the protocols
 #       alerts      the alerts of the chart in Prometheus

@@ -32,7 +32,7 @@ describe() {
     Optimistic.Tests) echo '2 min|the versioned values' ;;
     ContractTests) echo '2 min|the contracts of every provider' ;;
     Vendors.Tests) echo '1 min|each feature under the rules of managed services' ;;
-    Outage.Tests) echo '2 min|a fault at each Redis call of an operation, and planned failovers' ;;
+    Outage.Tests) echo '3 min|a fault at each Redis call of an operation, outages of each topology, and planned failovers' ;;
     Repository.Tests) echo '5 min|the layers, the packages, the quick start and the Lua scripts' ;;
     EntityFrameworkCore.Tests) echo '3 min|EF Core on PostgreSQL and MariaDB' ;;
     Cli.Tests) echo '3 min|redislock as a process' ;;
