@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
@@ -23,6 +24,9 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     private readonly RedisScript _acquireScript = LoadAcquire(holdOff);
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
     private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
+
+    // The calls that timed out. A retry with the same response continues such a call, so that a slow connection carries no second copy.
+    private readonly ConditionalWeakTable<AnswerToKeep, ResentCall> _unconfirmedCalls = [];
     private long _callCount;
 
     /// <summary>Creates a policy that retries while Redis is unavailable, but not if Redis rejects the call or the provider is being disposed.</summary>
@@ -44,13 +48,13 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         RedisValue[] arguments = [token.Value, request, RecordFormat.ToMilliseconds(keepFor)];
-        var record = await RunAsync(BeginScript, name, arguments, cancellationToken).ConfigureAwait(false);
+        var record = await RunAsync(CreateCall(BeginScript, name), name, arguments, cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record)!;
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
-        var record = await RunAsync(FindScript, name, [], cancellationToken).ConfigureAwait(false);
+        var record = await RunAsync(CreateCall(FindScript, name), name, [], cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record);
     }
 
@@ -62,8 +66,18 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
         // the previous call.
         var callNumber = Interlocked.Increment(ref _callCount);
         RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, callNumber];
-        var reply = await RunAsync(StoreScript, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
-        return (long)reply == 1;
+        _unconfirmedCalls.Remove(answer, out var previousCall);
+        var call = previousCall is { IsInFlight: true } ? previousCall : CreateCall(StoreScript, answer.Name);
+        try
+        {
+            var reply = await RunAsync(call, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
+            return (long)reply == 1;
+        }
+        catch (LockUnavailableException)
+        {
+            _unconfirmedCalls.AddOrUpdate(answer, call);
+            throw;
+        }
     }
 
     private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
@@ -72,10 +86,10 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     // slots. It also requires a regular mutex of this provider without ShareHeld, because that option can return a lease that is already held.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
-    private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
+    private ResentCall CreateCall(RedisScript script, LockName name) => _resender.CreateCall(script, runner.Keys.ForLock(name).Response);
+
+    private static async Task<RedisResult> RunAsync(ResentCall call, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        // A retry must not wait for the copy of a previous call. After a failover, that copy can be pending on a server that never responds.
-        var call = _resender.CreateCall(script, runner.Keys.ForLock(name).Response);
         try
         {
             return await call.RunAsync(arguments, cancellationToken).ConfigureAwait(false);

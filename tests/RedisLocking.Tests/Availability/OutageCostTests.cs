@@ -132,7 +132,7 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Large_response_is_sent_to_a_stalled_server_once_per_deadline()
+    public async Task Retried_large_response_is_sent_once_to_a_stalled_server()
     {
         var locks = await OpenAsync();
         var body = new byte[200_000];
@@ -143,8 +143,7 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
         for (var attempt = 0; attempt < 2; attempt++)
             await Should.ThrowAsync<LockUnavailableException>(() => locks.Answers.KeepAsync(response).WithTestTimeout());
 
-        await Eventually.BecomesTrueAsync(() => _network.BytesToServer - bytesBefore > 2 * body.Length, "the retry has sent a second copy");
-        (_network.BytesToServer - bytesBefore).ShouldBeLessThan(3 * body.Length);
+        (_network.BytesToServer - bytesBefore).ShouldBeInRange(body.Length, 2 * body.Length);
         _network.PassReplies();
         (await Server.GetKeysAsync()).ShouldContain("locks:{payment}:answer");
     }

@@ -10,6 +10,10 @@ namespace RedisLocking.Scripting;
 /// copy. An attempt sends a copy if one is due, and waits for a limited time. The network might just be slow, so the reply to any copy is accepted.
 /// The caller must not start an attempt while another is running.
 /// </summary>
+/// <remarks>
+/// Copies of a large call would congest a slow connection, and fill the memory of a stalled server. Such a call is followed by a small <em>route check</em>
+/// for the same key instead. Redis replies in order, so if the check completes first, the client has switched to another server, and a copy is needed.
+/// </remarks>
 /// <param name="resender">Provides the connection and the timeouts.</param>
 /// <param name="script">The script.</param>
 /// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
@@ -24,15 +28,14 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private readonly List<Task<RedisResult>> _copies = [];
     private IConnectionMultiplexer? _client;
     private TimeSpan _nextCopyAt;
+    private Task? _routeCheck;
+    private TimeSpan _nextRouteCheckAt;
     private ArgumentException? _invalidKeysError;
 
     // The time at which the current attempt stops waiting for a reply.
     private TimeSpan _waitsUntil;
 
-    /// <summary>
-    /// Gets a value indicating whether the call is treated as large regardless of its arguments. A large call isn't sent again through the same client
-    /// while a copy is in flight, because a stalled server would keep every copy in its memory.
-    /// </summary>
+    /// <summary>Gets a value indicating whether the call is treated as large regardless of its arguments.</summary>
     public bool IsLarge { get; init; }
 
     /// <summary>Gets a callback that receives the task of each copy that is sent.</summary>
@@ -129,6 +132,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     {
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
         _client = client;
+        if (_routeCheck is { IsCompleted: true })
+            _copies.RemoveAll(static copy => !copy.IsCompleted);
     }
 
     private async Task<RedisResult> SendAndWaitAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan deadline)
@@ -138,6 +143,9 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         DiscardUnusableCopies(client);
         if (IsCopyDue(arguments))
             Send(client, arguments, until, isScriptUnknown: false);
+        else if (Now >= _nextRouteCheckAt)
+            SendRouteCheck(client);
+
         while (true)
         {
             var completed = await _runner.WaitForReplyAsync(Task.WhenAny(_copies), until).ConfigureAwait(false);
@@ -174,6 +182,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
         // Send a copy on every second attempt. The factor is 1.5 instead of 2, so that this also works if a timer fires slightly early.
         _nextCopyAt = Now + (1.5 * resender.AttemptTimeout);
+        _nextRouteCheckAt = Now + resender.OperationDeadline;
+        _routeCheck = null;
         var needsScriptText = isScriptUnknown;
         if (!needsScriptText)
             needsScriptText = resender.TryMarkFirstUse(script);
@@ -183,6 +193,14 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary);
         _copies.Add(copy);
         OnSent?.Invoke(copy);
+    }
+
+    private void SendRouteCheck(IConnectionMultiplexer client)
+    {
+        var keys = GetKeys(_runner.IsCluster());
+        _nextRouteCheckAt = Now + resender.OperationDeadline;
+        _routeCheck = client.GetDatabase().KeyExistsAsync(keys[0], ScriptRunner.OnPrimary);
+        _routeCheck.IgnoreFailure();
     }
 
     // The runner would report an ArgumentException as a failure of the Redis client, so store the exception for AttemptAsync to rethrow.

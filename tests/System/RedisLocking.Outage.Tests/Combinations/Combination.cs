@@ -15,7 +15,10 @@ internal enum ClientSetup
 {
     ConnectionString,
 
-    /// <summary>A connection string with <c>configCheckSeconds=1</c>, whose client finds a new primary before the library replaces that client.</summary>
+    /// <summary>
+    /// A connection string whose client checks the roles every second and has a long timeout. It finds a new primary before the library replaces that
+    /// client, and stays connected to the previous one.
+    /// </summary>
     FrequentChecks,
 
     /// <summary>An application-managed client with the settings that the manual recommends.</summary>

@@ -110,7 +110,7 @@ internal sealed class CombinationTrial(Combination combination)
     private async Task<WebApplication> CreateApplicationAsync(string[] connectionStrings)
     {
         if (combination.Client == ClientSetup.FrequentChecks)
-            connectionStrings = Array.ConvertAll(connectionStrings, connectionString => $"{connectionString},configCheckSeconds=1");
+            connectionStrings = Array.ConvertAll(connectionStrings, connectionString => $"{connectionString},configCheckSeconds=1,syncTimeout=60000");
 
         var settings = new TrialSettings(connectionStrings[0], KeyPrefix: "locks", HasLongDeadline: false, HasLongLeases: CaseSelection.IsSample);
         var builder = Applications.CreateEmptyBuilder();
