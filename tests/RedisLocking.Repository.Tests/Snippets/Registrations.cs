@@ -43,7 +43,7 @@ internal static class Registrations
         options.BacklogPolicy = BacklogPolicy.FailFast;        // Fail unsent commands so that the library can retry them.
         options.ReconnectRetryPolicy = new LinearRetry(500);   // Try to reconnect every 500 ms.
         options.ConfigCheckSeconds = 1;                        // Detect a promoted replica.
-        options.AsyncTimeout = 2500;                           // Reconnect after about 10 s without a reply.
+        options.AsyncTimeout = 2500;                           // Reconnect after about 12 s without a reply.
         builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(options));
         builder.AddRedisLocks(connectionName: null);
         #endregion
