@@ -26,7 +26,7 @@ internal sealed class HeldCall : TaskCompletionSource<bool>, IThreadPoolWorkItem
 
     public ITimer? DeadlineTimer { get; set; }
 
-    public bool HasUsedMostOfItsTime(TimeSpan now) => now - _heldAt > Call.Deadline - now;
+    public bool HasUsedHalfOfItsTime(TimeSpan now) => now - _heldAt > Call.Deadline - now;
 
     /// <summary>Removes the call from the backlog, and resumes it on the thread pool.</summary>
     public void Resume(bool isAdmitted)

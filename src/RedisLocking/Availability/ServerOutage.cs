@@ -145,7 +145,7 @@ internal sealed class ServerOutage
     private bool MustFollowStartedWork(GatedCall call) => call.Priority != CallPriority.StartedWork && _admittedStartedWorkCount > 0;
 
     private BacklogEffect GetBacklogEffect(HeldCall held, TimeSpan now) =>
-        State == AvailabilityState.Recovering && held.HasUsedMostOfItsTime(now) ? BacklogEffect.UsedUpTime : BacklogEffect.None;
+        State == AvailabilityState.Recovering && held.HasUsedHalfOfItsTime(now) ? BacklogEffect.UsedUpTime : BacklogEffect.None;
 
     private bool MustStopWaiting(GatedCall call, TimeSpan now)
     {
