@@ -283,5 +283,5 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 [Tier.System]
 public sealed class PostgreSqlReloadTests(Databases databases) : ReloadTests(databases, Provider.PostgreSql);
 
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class SqliteReloadTests(Databases databases) : ReloadTests(databases, Provider.Sqlite);

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.MediatR.Tests.Containers;
 
 /// <summary>Compares generated hosts with the same hosts without <c>AddRedisLocks</c>.</summary>
-[Tier.Unit]
+[Tier.System, CpuIntensive]
 public sealed class GeneratedSetupTests
 {
     private static readonly object[] Requests =

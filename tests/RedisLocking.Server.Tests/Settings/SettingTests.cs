@@ -85,6 +85,7 @@ public sealed class SettingTests
     [Theory]
     [InlineData("\"127.0.0.1:1\"")]
     [InlineData("'127.0.0.1:1'\r")]
+    [Tier.System]
     public async Task Quotes_around_the_connection_string_are_removed(string connection)
     {
         await using var service = await TestService.StartAsync($"Redis:ConnectionString={connection}", "Redis:KeyPrefix=shop\r");

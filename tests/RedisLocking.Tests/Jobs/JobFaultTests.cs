@@ -157,6 +157,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    [Tier.System, CpuIntensive]
     public async Task Job_record_does_not_grow_with_the_number_of_runs_and_expires_after_400_days()
     {
         var job = _locks.Job("report");

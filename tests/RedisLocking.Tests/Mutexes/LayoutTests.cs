@@ -26,6 +26,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System, CpuIntensive]
     public async Task Only_the_token_counter_remains_after_many_locks_are_released()
     {
         await using var locks = Open();

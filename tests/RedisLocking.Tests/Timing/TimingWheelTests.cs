@@ -29,6 +29,7 @@ public sealed class TimingWheelTests : IDisposable
     [InlineData(2_561)]
     [InlineData(10_000)]
     [InlineData(86_400_000)]
+    [Tier.System, CpuIntensive]
     public void Scheduled_entry_fires_never_early_and_at_most_one_slot_late(double milliseconds)
     {
         var due = TimeSpan.FromMilliseconds(milliseconds);
