@@ -7,7 +7,7 @@ namespace RedisLocking.Connections;
 internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
 {
     private readonly Task<IConnectionMultiplexer> _connecting = factory.ConnectAsync();
-    private Task<bool> _query = Task.FromResult(false);
+    private Task<bool>? _query;
     private bool _wasReplica;
 
     public ClientFactory Factory => factory;
@@ -26,12 +26,23 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     /// <summary>Gets an error message if Redis denied permission to query the server's role; otherwise, null. Other failures aren't recorded.</summary>
     public string? RejectionReason { get; private set; }
 
-    /// <summary>Queries whether the server is a primary. Returns false while it isn't connected. Concurrent callers share one query.</summary>
-    public Task<bool> IsPrimaryAsync()
+    /// <summary>
+    /// Queries whether the server is a primary. Returns false while it isn't connected, and after the timeout. The next call then uses the same query,
+    /// because a distant server never replies within a short timeout. Calls must not overlap.
+    /// </summary>
+    public async Task<bool> IsPrimaryAsync(TimeSpan timeout, TimeProvider time)
     {
-        if (_query.IsCompleted)
-            _query = QueryRoleAsync();
-        return _query;
+        _query ??= QueryRoleAsync();
+        try
+        {
+            var isPrimary = await _query.WaitAsync(timeout, time).ConfigureAwait(false);
+            _query = null;
+            return isPrimary;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
     }
 
     public ValueTask DisposeAsync() => new(ClientShutdown.AbortAsync(_connecting));

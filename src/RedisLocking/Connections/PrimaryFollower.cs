@@ -86,7 +86,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
         var candidate = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
-        var isPrimary = await ConfirmPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false);
+        var isPrimary = await candidate.IsPrimaryAsync(FirstReplyTimeout, _clock.Provider).ConfigureAwait(false);
         if (!isPrimary)
         {
             var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
@@ -121,7 +121,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
             if (reply.Primary.Equals(_primary!.EndPoint))
             {
-                var isStillPrimary = await ConfirmPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false);
+                var isStillPrimary = await _primary.IsPrimaryAsync(RetryInterval, _clock.Provider).ConfigureAwait(false);
                 if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
@@ -136,7 +136,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             }
 
             var next = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
-            var isNextPrimary = await ConfirmPrimaryAsync(next, RetryInterval).ConfigureAwait(false);
+            var isNextPrimary = await next.IsPrimaryAsync(RetryInterval, _clock.Provider).ConfigureAwait(false);
             if (!isNextPrimary)
                 return false;
             SwitchTo(next);
@@ -196,18 +196,6 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             return;
         _candidate = null;
         await dropped.DisposeAsync().ConfigureAwait(false);
-    }
-
-    private async Task<bool> ConfirmPrimaryAsync(PrimaryCandidate candidate, TimeSpan timeout)
-    {
-        try
-        {
-            return await candidate.IsPrimaryAsync().WaitAsync(timeout, _clock.Provider).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return false;
-        }
     }
 
     private async Task PauseAsync(TimeSpan pause) =>

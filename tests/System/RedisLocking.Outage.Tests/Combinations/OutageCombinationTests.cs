@@ -16,7 +16,7 @@ public sealed class OutageCombinationTests(ITestOutputHelper output)
         "SingleAddress, ConnectionString, Pause, 9 s, 200 bytes, 2000 callers, 200 ms",
         "ClusterWithAllNodesListed, FrequentChecks, SilentFailover, 3 s, 20000 bytes, 100 callers, 0 ms",
         "Quorum, ConnectionString, SilentFailover, 9 s, 200 bytes, 100 callers, 20 ms",
-        "Sentinel, ConnectionString, PlannedFailover, 3 s, 200000 bytes, 100 callers, 20 ms",
+        "Sentinel, ConnectionString, PlannedFailover, 3 s, 200000 bytes, 100 callers, 200 ms",
         "ClusterWithPrimariesListed, ApplicationClient, Restart, 9 s, 200000 bytes, 100 callers, 0 ms",
         "SingleAddress, ApplicationClient, Reset, 9 s, 20000 bytes, 1 callers, 200 ms",
     ];
