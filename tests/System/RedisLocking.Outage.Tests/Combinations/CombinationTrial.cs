@@ -14,6 +14,9 @@ internal sealed class CombinationTrial(Combination combination)
     // The number of running requests, and of leases that are held throughout the fault. It's enough to reach every shard of a Cluster.
     private const int StartedWorkCount = 18;
 
+    // Without the last setting, syncTimeout would also increase connectTimeout.
+    private const string FrequentCheckSettings = "configCheckSeconds=1,syncTimeout=60000,connectTimeout=5000";
+
     // The time that a fault needs to take effect, if a command causes it.
     private static readonly TimeSpan FaultOnset = TimeSpan.FromMilliseconds(50);
 
@@ -110,7 +113,7 @@ internal sealed class CombinationTrial(Combination combination)
     private async Task<WebApplication> CreateApplicationAsync(string[] connectionStrings)
     {
         if (combination.Client == ClientSetup.FrequentChecks)
-            connectionStrings = Array.ConvertAll(connectionStrings, connectionString => $"{connectionString},configCheckSeconds=1,syncTimeout=60000");
+            connectionStrings = Array.ConvertAll(connectionStrings, connectionString => $"{connectionString},{FrequentCheckSettings}");
 
         var settings = new TrialSettings(connectionStrings[0], KeyPrefix: "locks", HasLongDeadline: false, HasLongLeases: CaseSelection.IsSample);
         var builder = Applications.CreateEmptyBuilder();
