@@ -137,9 +137,16 @@ public sealed class QuorumTests
         await servers.Servers[1].KillAsync();
         await servers.Servers[1].RestartAsync();
 
-        var lease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await servers.Servers[1].GetKeysAsync()).ShouldNotContain("locks:{order:43}");
-        await lease.DisposeAsync();
+        // The hold-off starts with the first vote that reaches the server. Until the client has reconnected, the other servers decide without it.
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await using var lease = await locks.Mutex("order:43").AcquireAsync(TestTimeouts.ServerCall).WithTestTimeout();
+                var keys = await servers.Servers[1].GetKeysAsync();
+                keys.ShouldNotContain("locks:{order:43}");
+                return keys.Contains("locks:token:held-off");
+            },
+            "the hold-off has started");
 
         await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].GetKeysAsync()).Contains("locks:token:member"), "the server is a member again");
         await using var after = await locks.Mutex("order:44").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
