@@ -72,7 +72,7 @@ internal sealed class ClientHealth
             health._responsiveConnections.Add(EndPointFormatter.Format(server.EndPoint));
             var isPrimary = await role.ConfigureAwait(false);
             health.HasPrimary |= isPrimary;
-            health.HasMissedPromotion |= isPrimary && server.IsReplica;
+            health.HasMissedPromotion |= isPrimary && ClientTopology.TreatsAsReplica(client, server);
         }
 
         // The set has one entry for each server that responded, and an additional one for the pub/sub connection.

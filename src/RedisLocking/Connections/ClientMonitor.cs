@@ -26,15 +26,15 @@ namespace RedisLocking.Connections;
 /// <item><b>Comparing</b>: in each round, the client is probed again, and a new candidate connects unless too many are pending. A candidate that reaches a
 /// primary and works better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that
 /// its calls can complete. A call that fails at that point might have run. If a candidate reaches a primary but is no better, the unresponsive servers are
-/// down, and the monitor is idle again. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
-/// changed.</item>
+/// down, and the monitor is idle again unless calls are still failing. Otherwise, another round follows with a new candidate, because the DNS record,
+/// the password or the primary of a shard might have changed.</item>
 /// </list>
 /// With Sentinels, <see cref="PrimaryFollower"/> has this responsibility instead. An application-managed client is never replaced.
 /// </remarks>
 internal sealed class ClientMonitor : IAsyncDisposable
 {
     // The maximum number of candidates that can be connecting concurrently. If a candidate's packets are dropped, it fails only after its
-    // connectTimeout. The next candidate must start sooner, because the DNS record might have changed.
+    // connectTimeout. The next candidate must start sooner, because the DNS record might have changed, or a replica might have been promoted.
     private const int MaxCandidates = 8;
 
     private static readonly TimeSpan RoundDuration = ServerQuery.ReplyTimeout;
@@ -50,6 +50,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private readonly ILogger _logger;
     private Task _closingPrevious = Task.CompletedTask;
     private string? _loggedFailure;
+    private bool _hasNewProblem;
 
     public ClientMonitor(
         ClientFactory factory,
@@ -67,7 +68,11 @@ internal sealed class ClientMonitor : IAsyncDisposable
     }
 
     /// <summary>Reports a failed connection, or a call that found no primary or received no reply.</summary>
-    public void RequestCheck() => _check.Request();
+    public void RequestCheck()
+    {
+        Volatile.Write(ref _hasNewProblem, true);
+        _check.Request();
+    }
 
     /// <summary>
     /// Requests a check if a newly opened client is disconnected or doesn't recognize a Cluster. Nothing else might report the problem, because a client
@@ -95,6 +100,8 @@ internal sealed class ClientMonitor : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken closing)
     {
+        Volatile.Write(ref _hasNewProblem, false);
+
         // Give the client time to recover before it's probed.
         var deadline = _clock.Now + RoundDuration;
         do
@@ -134,8 +141,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
         if (health.IsHealthy || closing.IsCancellationRequested)
             return true;
 
-        var candidateLimit = health.HasPrimary ? 1 : MaxCandidates;
-        if (_candidates.Count < candidateLimit)
+        if (_candidates.Count < MaxCandidates)
             _candidates.Add(_factory.ConnectAsync(attempts: 1));
         var roundTimeout = PauseAsync(RoundDuration, closing);
         while (true)
@@ -156,9 +162,12 @@ internal sealed class ClientMonitor : IAsyncDisposable
             }
 
             _ = ClientShutdown.AbortAsync(candidate);
+            if (!candidateHealth.HasPrimary)
+                continue;
 
-            // If a candidate reaches a primary but isn't better, the unresponsive servers are down, so further rounds wouldn't help.
-            if (candidateHealth.HasPrimary)
+            // The unresponsive servers are down. Further rounds help only if calls still fail, because a replica might then take over at any time.
+            var hadNewProblem = Interlocked.Exchange(ref _hasNewProblem, false);
+            if (!hadNewProblem)
                 return true;
         }
     }

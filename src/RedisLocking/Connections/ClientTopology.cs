@@ -17,6 +17,17 @@ internal static class ClientTopology
         client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !GetPrimaries(client).Any();
 
     /// <summary>
+    /// Determines whether the client sends no scripts to a server because of its cached role. In a Cluster, the client also needs a slot map in which
+    /// the server is a primary, and an unresponsive node delays that map.
+    /// </summary>
+    public static bool TreatsAsReplica(IConnectionMultiplexer client, IServer server)
+    {
+        var entries = client.GetServers().Select(node => node.ClusterConfiguration?[server.EndPoint]).OfType<ClusterNode>().ToList();
+        var isReplicaInEveryMap = entries.Count > 0 && entries.TrueForAll(static entry => entry.IsReplica);
+        return server.IsReplica || isReplicaInEveryMap;
+    }
+
+    /// <summary>
     /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
     /// Before version 2.12.27, StackExchange.Redis detects a Cluster from an <c>INFO</c> field that some servers lack. Only RESP2 connections are
     /// affected, because RESP3 connections use the reply to <c>HELLO</c> instead.

@@ -24,8 +24,8 @@ internal sealed class ClusterDeployment(RedisCluster cluster, bool listsReplicas
     {
         FailingServer.Pause();
 
-        // The nodes then need up to five more seconds to agree on the failure and to promote the replica.
-        await Task.Delay(duration / 3);
+        // The nodes then need about three more seconds to agree on the failure and to promote the replica.
+        await Task.Delay(duration - TimeSpan.FromSeconds(3));
         await cluster.WaitForFailoverAsync(replica: Servers[^1]);
     }
 }
