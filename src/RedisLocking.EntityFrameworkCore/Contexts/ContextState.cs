@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tracking;
@@ -32,7 +33,8 @@ internal sealed class ContextState
     private readonly bool _hasFencingTransactionManager;
 
     // Requests are registered when they use the context. Resolving the context from the container instead could create it before its tenant is selected.
-    private readonly HashSet<RunningRequest> _requests = [];
+    // Each value is the request's completion callback.
+    private readonly Dictionary<RunningRequest, Action> _requests = [];
     private OuterTransaction? _outer;
     private TransactionWatch? _watch;
     private TrackingHistory? _history;
@@ -172,7 +174,7 @@ internal sealed class ContextState
         if (_outer is not { } transaction || transaction.Inner != _connection.CurrentTransaction)
             return;
 
-        if (RunningRequest.Innermost?.Transactions is ScopeContexts scope)
+        if (RunningRequest.InnermostTransactions is ScopeContexts scope)
             scope.TrackTransaction(this, transaction);
     }
 
@@ -248,8 +250,7 @@ internal sealed class ContextState
         _outer = null;
         _saveLeases = null;
         _hasUnobservedCommands = false;
-        lock (_requests)
-            _requests.Clear();
+        UnsubscribeFromRequests();
         Fence?.Reset();
     }
 
@@ -273,12 +274,29 @@ internal sealed class ContextState
     {
         lock (_requests)
         {
-            var newRequests = RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.Contains(request));
+            var newRequests = RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.ContainsKey(request));
             foreach (var request in newRequests)
             {
-                _requests.Add(request);
-                request.OnCompleting(() => OnRequestCompleting(request));
+                Action callback = () => OnRequestCompleting(request);
+                _requests.Add(request, callback);
+                request.OnCompleting(callback);
+                if (request is RunningLease work && Fence is not null)
+                {
+                    work.HasUsedFence = true;
+                    work.Logger ??= FencingLog.CreateLogger(Context);
+                }
             }
+        }
+    }
+
+    // A leader can run for days, and would otherwise retain every context that it has used.
+    private void UnsubscribeFromRequests()
+    {
+        lock (_requests)
+        {
+            foreach (var (request, callback) in _requests)
+                request.RemoveCompletionCallback(callback);
+            _requests.Clear();
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <summary>Returns another context of the request or its scope that has an open transaction in the same database, or null.</summary>
     public static ContextState? FindOtherWriter(DbContext reader)
     {
-        if (RunningRequest.Innermost?.Transactions is not ScopeContexts contexts)
+        if (RunningRequest.InnermostTransactions is not ScopeContexts contexts)
             return null;
 
         var usedByRequests = contexts._usedTransactions.Where(used => used.Transaction.IsOpen).Select(used => used.State);
@@ -55,7 +55,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <remarks>If the completed request is an endpoint request, any scoped context can be resolved, because the tenant has been selected by then.</remarks>
     public bool Owns(DbContext context, RunningRequest completed)
     {
-        var isEndpoint = completed.MessageType is null;
+        var isEndpoint = completed is { MessageType: null } and not RunningLease;
         try
         {
             return types

@@ -9,6 +9,7 @@ using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Interceptors;
+using RedisLocking.EntityFrameworkCore.Leases;
 using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -96,6 +97,7 @@ public static class DbContextFencingServiceCollectionExtensions
     private static void AddAutomaticFence<TContext>(IServiceCollection services, DbContextFencingOptions options)
         where TContext : DbContext
     {
+        UnfencedWorkDetector.HasAnyFence = true;
         options.GuardUsage ??= GuardUsage.InProcess;
         services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services)
         {

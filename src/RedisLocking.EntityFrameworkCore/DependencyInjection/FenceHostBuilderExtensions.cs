@@ -16,7 +16,8 @@ public static class FenceHostBuilderExtensions
     /// <param name="configure">A delegate that configures the options.</param>
     /// <remarks>
     /// <para>
-    /// A handler that saves more than once also needs a transaction, or <see cref="FencedAttribute{TContext}"/>.
+    /// A handler that saves more than once also needs a transaction, or <see cref="FencedAttribute{TContext}"/>. A job, a leader, or a lease that you
+    /// acquire in code is fenced only inside <c>lease.RunWithFenceAsync</c>.
     /// </para>
     /// <para>
     /// The release of a lock is deferred until the work of its request is committed. Unsaved changes defer the release only if EF Core detects them and

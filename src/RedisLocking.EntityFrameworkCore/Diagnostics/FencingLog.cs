@@ -1,3 +1,5 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Diagnostics;
@@ -12,6 +14,8 @@ internal static partial class FencingLog
 
     private const string OwnTransactionsAdvice =
         "remove [Fenced], and use AddFence<TContext>() alone. That fences only under [Locked], and not under [Idempotent]";
+
+    public static ILogger CreateLogger(DbContext context) => context.GetService<ILoggerFactory>().CreateLogger(Category);
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced transaction. That commit only releases a savepoint, so an event or an email "
@@ -56,9 +60,9 @@ internal static partial class FencingLog
 
     [LoggerMessage(109, LogLevel.Warning,
         "{Request} commits with {Context} for the second time under one lease. If a newer holder acquires the lock between the commits, the first "
-        + "remains and the second is rejected. If the commits are independent, as in an outbox, no change is needed. Otherwise, put the writes into one "
-        + "transaction. [Fenced] does that only if they all use the scoped context of the request. It rejects a write through another context, such as "
-        + "one from a new scope or a factory, unless that context joins the transaction with SetDbConnection and UseTransaction",
+        + "remains and the second is rejected. If the commits are independent, as in an outbox, run them inside lease.RunWithFenceAsync. Otherwise, "
+        + "put the writes into one transaction. [Fenced] does that only if they all use the scoped context of the request. It rejects a write through "
+        + "another context, such as one from a new scope or a factory, unless that context joins the transaction with SetDbConnection and UseTransaction",
         EventName = "SecondCommit")]
     public static partial void SecondCommitUnderLease(ILogger logger, string request, string context);
 
@@ -151,8 +155,11 @@ internal static partial class FencingLog
     [LoggerMessage(129, LogLevel.Warning,
         "{Request} writes with {Context}, but RecordTokenOnAcquire had no effect, because it was sent without a service scope. Its reads through "
         + "other contexts and connections aren't protected. Send it from a scope of the container that registers the context, or pass that scope "
-        + "to IMessageLocks.RunAsync")]
+        + "to IMessageLocks.RunAsync or RunWithFenceAsync")]
     public static partial void TokenNotRecordedOnAcquire(ILogger logger, string request, string context);
+
+    [LoggerMessage(133, LogLevel.Warning, "{Request} doesn't fence its work, because {Reason}")]
+    public static partial void WorkNotFenced(ILogger logger, string request, string reason);
 
     [LoggerMessage(135, LogLevel.Information,
         "Old fence rows of {Context} aren't removed, because the context is a singleton, whose connection can't be used concurrently. Register it "

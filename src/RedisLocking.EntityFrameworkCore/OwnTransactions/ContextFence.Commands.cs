@@ -150,7 +150,7 @@ internal sealed partial class ContextFence
     private void TrackWrite(GuardedTransaction? transaction, SqlEffect effect, List<HeldLock> locks)
     {
         transaction?.OnWrite(effect);
-        foreach (var held in locks)
+        foreach (var held in locks.Where(static held => !held.HasIndependentCommits))
             held.WrittenIn = transaction;
         Warnings.OnWriteChecked(locks);
     }

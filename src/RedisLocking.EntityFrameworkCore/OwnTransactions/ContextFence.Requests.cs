@@ -47,10 +47,12 @@ internal sealed partial class ContextFence
             return hasUnsaved;
         }
 
-        if (!belongsToScope && locks.Count > 0)
+        // A later save is still fenced if the enclosing requests have the same leases.
+        var enclosingLocks = RunningRequest.InCurrentFlow().Where(other => other != request).SelectMany(HeldLock.From);
+        if (!belongsToScope && locks.Except(enclosingLocks).Any())
             _entityTracker.WatchForLateSave(request);
         if (request.Enclosing is null)
-            _entityTracker.OnOutermostRequestCompleted();
+            _entityTracker.OnOutermostRequestCompleted(locks);
         return false;
     }
 

@@ -53,7 +53,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
             return;
 
         // Warn of a second commit under one lease. If the lease is lost between the two, only the first one is stored.
-        var committed = locks.Find(held => HasCommittedInOtherTransaction(held, transaction));
+        var committed = locks.Find(held => HasCommittedInOtherTransaction(held, transaction) && !held.HasIndependentCommits);
         committed?.Request.WarnOnce(FencingLog.SecondCommitUnderLease, ContextName);
     }
 

@@ -85,8 +85,11 @@ internal sealed class HeldLock
     /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
     public GuardedTransaction? RecordedIn { get; set; }
 
-    /// <summary>Gets or sets the most recent transaction that has written under the lease.</summary>
+    /// <summary>Gets or sets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
     public GuardedTransaction? WrittenIn { get; set; }
+
+    /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
+    public bool HasIndependentCommits => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
 
     public TimeProvider Time => Request.Transactions?.Time ?? TimeProvider.System;
 

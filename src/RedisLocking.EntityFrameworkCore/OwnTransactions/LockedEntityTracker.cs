@@ -19,6 +19,9 @@ internal sealed class LockedEntityTracker(DbContext context)
     private CompletedRequest? _watchedRequest;
     private OldEntityChanges? _oldEntityChanges;
 
+    // The leases of the previous request, if the context has sent no command without them since. Its entities aren't stale under the same leases.
+    private IReadOnlyList<HeldLock> _previousLocks = [];
+
     public bool HasUnsaved => _unsaved.Count > 0;
 
     /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
@@ -50,12 +53,13 @@ internal sealed class LockedEntityTracker(DbContext context)
         _hasReadWithoutLock = false;
         _watchedRequest = null;
         _oldEntityChanges = null;
+        _previousLocks = [];
     }
 
     /// <summary>Watches whether a new request changes entities that were loaded before its lock, and leaves them for a late save.</summary>
     public void WatchOldEntities(RunningRequest request)
     {
-        if (!_hasReadWithoutLock || !HeldLock.From(request).Any())
+        if (!_hasReadWithoutLock || HeldLock.From(request).All(_previousLocks.Contains))
             return;
 
         // An enclosing request that has an exclusive lock is already being watched.
@@ -76,7 +80,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
     public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        UpdateLoadedBeforeLock(isUnderLock: locks.Count > 0, source);
+        UpdateLoadedBeforeLock(locks, source);
 
         // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
         // that the enclosing requests already held.
@@ -105,7 +109,12 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// <summary>
     /// Treats the tracked entities as loaded before the next lock. An entity that was loaded under a previous lease is as stale as one loaded without a lock.
     /// </summary>
-    public void OnOutermostRequestCompleted() => _hasReadWithoutLock = true;
+    public void OnOutermostRequestCompleted(List<HeldLock> locks)
+    {
+        if (!_hasReadWithoutLock)
+            _previousLocks = locks;
+        _hasReadWithoutLock = true;
+    }
 
     /// <summary>
     /// Attributes the next save to a request that has completed, so that a warning can be logged. Call this instead of <see cref="TrackUnsavedChanges"/>
@@ -147,12 +156,16 @@ internal sealed class LockedEntityTracker(DbContext context)
 
     // If the tracked entities might be stale, the first command under the lock marks them as loaded before the lock. Entities that can't overwrite newer
     // data, or that might have been read under the lock, are excluded.
-    private void UpdateLoadedBeforeLock(bool isUnderLock, CommandSource source)
+    private void UpdateLoadedBeforeLock(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        if (!isUnderLock)
+        if (locks.Count == 0)
         {
             _loadedBeforeLock = null;
             _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
+        }
+        else if (locks.All(_previousLocks.Contains))
+        {
+            _hasReadWithoutLock = false;
         }
         else if (_hasReadWithoutLock)
         {
@@ -162,6 +175,7 @@ internal sealed class LockedEntityTracker(DbContext context)
         }
 
         _attachedAfterRead = null;
+        _previousLocks = [];
     }
 
     // Change detection is paused, because it would interfere with the query or save that is running.

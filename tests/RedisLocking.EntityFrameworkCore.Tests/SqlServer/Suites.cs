@@ -1,4 +1,5 @@
 using RedisLocking.EntityFrameworkCore.Tests.Contracts;
+using RedisLocking.EntityFrameworkCore.Tests.Leases;
 using RedisLocking.EntityFrameworkCore.Tests.Oracle;
 using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 using RedisLocking.TestSupport;
@@ -18,6 +19,10 @@ public sealed class SqlServerResponseStoreTests : DbContextResponseStoreContract
 [Trait("Category", "Databases")]
 [Tier.System]
 public sealed class SqlServerApplicationTests(Databases databases) : ApplicationContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class SqlServerRunWithFenceTests(Databases databases) : RunWithFenceContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
 [Tier.System]

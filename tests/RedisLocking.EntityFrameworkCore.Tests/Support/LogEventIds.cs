@@ -31,5 +31,8 @@ internal static class LogEventIds
     public const int FencedWithoutReadCommittedSnapshot = 130;
     public const int FencedWithMultipleActiveResultSets = 131;
     public const int ConnectionOpenedBeforeToken = 132;
+    public const int WorkNotFenced = 133;
+    public const int ThreadBlockedByCheck = 134;
     public const int CleanupSkippedForSingleton = 135;
+    public const int ConnectionHeldDuringResponseStore = 136;
 }

@@ -32,7 +32,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         if (fencedTransaction is not null)
             return fencedTransaction.IsJoined;
 
-        return IsInTransactionScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true };
+        return IsInTransactionScope() || RunningRequest.InnermostTransactions is { IsAnyOpen: true };
     }
 
     // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet, so it's treated as open.

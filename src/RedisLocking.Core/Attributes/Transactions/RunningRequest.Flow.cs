@@ -14,6 +14,12 @@ internal partial class RunningRequest
     /// <summary>Gets the innermost request of the current async flow that has a lease, can still acquire one, or is <c>[Fenced]</c>.</summary>
     public static RunningRequest? Innermost => Find(IsProtected);
 
+    /// <summary>
+    /// Gets the <see cref="Transactions"/> of <see cref="Innermost"/>. A <see cref="RunningLease"/> without a scope doesn't hide those of its caller.
+    /// </summary>
+    public static ApplicationTransactions? InnermostTransactions =>
+        Find(static request => IsProtected(request) && request is not RunningLease { Scope: null })?.Transactions;
+
     /// <summary>Gets the nearest enclosing request that has a lease, can still acquire one, or is <c>[Fenced]</c>.</summary>
     public RunningRequest? Enclosing => FindFrom(_enclosing, IsProtected);
 

@@ -1,0 +1,70 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
+using RedisLocking.EntityFrameworkCore.Leases;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking;
+
+/// <summary>Provides extension methods that fence EF Core work with the lease of a job, a leadership, or a lock that you acquire in code.</summary>
+public static class LeaseFenceExtensions
+{
+    /// <summary>
+    /// Runs work in which contexts with <c>AddFence</c> behave as under <c>[Locked]</c>: the database rejects their writes after a newer holder of the lock
+    /// has recorded its fencing token. This method doesn't begin a transaction or release the lease.
+    /// </summary>
+    /// <param name="lease">The lease of a mutex, a write lock, a job, a leadership, or multiple locks. Read locks and permits aren't fenced.</param>
+    /// <param name="work">Loads, changes and commits the data. Each commit is checked separately.</param>
+    /// <param name="scope">
+    /// The service scope of the work's contexts. It's needed only for <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>, or if a transaction
+    /// begins before the call or changes are saved after it.
+    /// </param>
+    /// <exception cref="LockLostException">The lease was lost or released before the call, or the database rejected its fencing token.</exception>
+    public static Task RunWithFenceAsync(this ILockLease lease, Func<Task> work, IServiceProvider? scope = null)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        ArgumentNullException.ThrowIfNull(work);
+        return CreateRequest(lease, work, scope).RunWorkAsync(work);
+    }
+
+    /// <inheritdoc cref="RunWithFenceAsync(ILockLease, Func{Task}, IServiceProvider?)"/>
+    /// <typeparam name="TResult">The type of the work's result.</typeparam>
+    /// <returns>The result of the work.</returns>
+    public static Task<TResult> RunWithFenceAsync<TResult>(this ILockLease lease, Func<Task<TResult>> work, IServiceProvider? scope = null)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        ArgumentNullException.ThrowIfNull(work);
+        return RunCoreAsync(CreateRequest(lease, work, scope), work);
+    }
+
+    private static async Task<TResult> RunCoreAsync<TResult>(RunningLease request, Func<Task<TResult>> work)
+    {
+        TResult result = default!;
+        await request.RunWorkAsync(async () => result = await work().ConfigureAwait(false)).ConfigureAwait(false);
+        return result;
+    }
+
+    private static RunningLease CreateRequest(ILockLease lease, Delegate work, IServiceProvider? scope)
+    {
+        // A lease is attributed to the first request that looks it up. If an enclosing request has this lease, that request must be the one.
+        _ = HeldLock.FromCurrentFlow();
+
+        var request = new RunningLease(GetRequestName(work), lease, scope, FindProviderLogger(lease));
+        UnfencedWorkDetector.OnStarting(request);
+        return request;
+    }
+
+    // Warnings are remembered for each request name, so the name must identify the code instead of the lock, of which there can be any number.
+    private static string GetRequestName(Delegate work)
+    {
+        var type = work.Method.DeclaringType;
+        while (type is { IsNested: true } && type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false))
+            type = type.DeclaringType;
+        return $"{nameof(RunWithFenceAsync)} in {type}";
+    }
+
+    private static ILogger? FindProviderLogger(ILockLease lease) =>
+        lease.Flatten()[0] is LockLease { Rules.Logger: var logger and not NullLogger } ? logger : null;
+}
