@@ -61,6 +61,8 @@ public sealed class DbContextFencingOptions
     /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
     internal GuardUsage? GuardUsage { get; set; }
 
+    internal BlockingRequests BlockingRequests { get => LazyInitializer.EnsureInitialized(ref field); init; }
+
     internal IReadOnlyCollection<Type> SuppressedContexts { get; private set; } = [];
 
     /// <summary>Turns off the startup warnings about a context type. Call this if they don't apply to any code that runs under a lock.</summary>

@@ -230,15 +230,24 @@ internal sealed class ContextState
         Fence?.OnRequestStarted(request);
         if (outer.Owner is { } owner)
             request.DeferReleaseTo(owner.DeferredLeases);
-        if (outer.IsExposed)
-            BeforeExposingTransactionAsync().GetAwaiter().GetResult();
+        if (outer.IsExposed && Fence is not { MayBlockOnPooler: true })
+            BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
+    }
+
+    /// <summary>Completes <see cref="OnRequestStarted"/> for a request that would otherwise block a thread behind a connection pooler.</summary>
+    public Task BeforeHandlerAsync(CancellationToken cancellationToken)
+    {
+        if (_outer is not { IsOpen: true } outer || Fence is not { MayBlockOnPooler: true } || FencedHandlers.IsRunningInDatabaseOf(Context))
+            return Task.CompletedTask;
+
+        return outer.IsExposed ? BeforeExposingTransactionAsync(isSynchronous: false) : Fence.WaitForServerConnectionAsync(cancellationToken);
     }
 
     /// <inheritdoc cref="ContextFence.BeforeExposingTransactionAsync"/>
-    public Task BeforeExposingTransactionAsync()
+    public Task BeforeExposingTransactionAsync(bool isSynchronous)
     {
         RegisterUse();
-        return Fence?.BeforeExposingTransactionAsync() ?? Task.CompletedTask;
+        return Fence?.BeforeExposingTransactionAsync(isSynchronous) ?? Task.CompletedTask;
     }
 
     /// <summary>Releases the deferred leases and clears the state when the context is disposed or returned to its pool.</summary>

@@ -57,7 +57,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         {
             IsExposed = true;
             if (state.Fence is not null && IsOpen)
-                state.BeforeExposingTransactionAsync().GetAwaiter().GetResult();
+                state.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
             return base.Instance;
         }
     }

@@ -118,8 +118,14 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         }
     }
 
-    public override Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
-        types.Any(static type => type.RecordsTokenOnAcquire) ? GetRecorder().RecordAsync(cancellationToken) : Task.CompletedTask;
+    public override async Task BeforeHandlerAsync(CancellationToken cancellationToken)
+    {
+        foreach (var state in GetExistingContexts())
+            await state.BeforeHandlerAsync(cancellationToken).ConfigureAwait(false);
+
+        if (types.Any(static type => type.RecordsTokenOnAcquire))
+            await GetRecorder().RecordAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Sets <see cref="HeldLock.PreviousLeases"/> for each lock that the request has acquired in this scope.</summary>
     private void SetPreviousLeases(RunningRequest request)

@@ -12,6 +12,8 @@ internal static partial class FencingLog
     /// <summary>The category of the events that don't belong to a request.</summary>
     public const string Category = "RedisLocking.Fencing";
 
+    public const string PoolSizeAdvice = "set Maximum Pool Size so that all application instances together don't exceed the pooler's pool";
+
     private const string OwnTransactionsAdvice =
         "remove [Fenced], and use AddFence<TContext>() alone. That fences only under [Locked], and not under [Idempotent]";
 
@@ -160,6 +162,12 @@ internal static partial class FencingLog
 
     [LoggerMessage(133, LogLevel.Warning, "{Request} doesn't fence its work, because {Reason}")]
     public static partial void WorkNotFenced(ILogger logger, string request, string reason);
+
+    [LoggerMessage(134, LogLevel.Warning,
+        "{Request} blocked a thread for more than a second to check its fencing token with {Context}, because that check is synchronous in "
+        + "GetDbTransaction() and when Dapper opens the connection. Behind a pooler such as PgBouncer, it waits for a server connection, and many such "
+        + "waits stall the whole process. To wait without blocking, " + PoolSizeAdvice)]
+    public static partial void ThreadBlockedByCheck(ILogger logger, string request, string context);
 
     [LoggerMessage(135, LogLevel.Information,
         "Old fence rows of {Context} aren't removed, because the context is a singleton, whose connection can't be used concurrently. Register it "

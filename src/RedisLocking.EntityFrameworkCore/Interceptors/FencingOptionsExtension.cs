@@ -36,6 +36,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
             IsFromAddFence = added.IsFromAddFence || previous is { Settings.IsFromAddFence: true },
             AnyContextRecordsTokenOnAcquire = added.AnyContextRecordsTokenOnAcquire || previous is { Settings.AnyContextRecordsTokenOnAcquire: true },
+            BlockingRequests = previous is { Settings.GuardOwnTransactions: true } ? previous.Settings.BlockingRequests : added.BlockingRequests,
 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,

@@ -40,6 +40,7 @@ internal sealed partial class ContextFence
     {
         var locks = HeldLock.FromCurrentFlow();
         var transaction = GetCurrentTransaction();
+        transaction?.HasSentStatement = true;
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
             locks.AddRange(_entityTracker.GetLocksOfUnsavedChanges());

@@ -170,8 +170,9 @@ internal sealed partial class ContextFence(
     /// Checks the tokens and locks the fence rows before the application obtains the underlying <c>DbTransaction</c>, with which it can read, write and
     /// commit without EF Core.
     /// </summary>
+    /// <param name="isSynchronous">Whether the caller blocks its thread.</param>
     /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
-    public async Task BeforeExposingTransactionAsync()
+    public async Task BeforeExposingTransactionAsync(bool isSynchronous)
     {
         if (GetCurrentTransaction() is not { Rejection: null } transaction)
             return;
@@ -183,9 +184,12 @@ internal sealed partial class ContextFence(
         transaction.OnWrite(SqlEffect.RawWrite);
 
         // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
-        var unlocked = transaction.Locks.Where(held => !transaction.HasLockedRow(held));
-        var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
-        await _checker.EnsureRowStateAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
+        List<HeldLock> unlocked = [.. transaction.Locks.Where(held => !transaction.HasLockedRow(held))];
+        var check = RowCheck.Lock(transaction, SqlEffect.RawQuery);
+        if (isSynchronous && unlocked.Count > 0)
+            await CheckSynchronouslyAsync(unlocked, check).ConfigureAwait(false);
+        else
+            await _checker.EnsureRowStateAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
         OnConnectionExposed(transaction.Locks);
 
         // The fence won't see the application's writes, so assume that it makes some.
@@ -278,8 +282,7 @@ internal sealed partial class ContextFence(
         }
 
         // The caller is the driver's StateChange event, which is synchronous.
-        var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
-        return _checker.EnsureRowStateAsync(locks, check, CancellationToken.None);
+        return CheckSynchronouslyAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read));
     }
 
     private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)

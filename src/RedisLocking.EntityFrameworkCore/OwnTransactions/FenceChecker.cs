@@ -80,7 +80,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         }
         catch (DbException failure)
         {
-            FenceWarnings.OnStatementFailed(attempted.FirstOrDefault(), failure);
+            var neededServerConnection = Rows.Provider.HasPoolers && check.Transaction is not { SessionId: not null };
+            FenceWarnings.OnStatementFailed(attempted.FirstOrDefault(), failure, neededServerConnection);
             throw;
         }
         catch (InvalidOperationException failure) when (!check.RequiresTable && Rows.IsMissingTable(failure))
@@ -175,6 +176,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         var (isReadOnly, lacksTable, sessionId) = await Rows.QueryTableAccessAsync(session, cancellationToken).ConfigureAwait(false);
         transaction.CanUseFenceTable = !isReadOnly && !lacksTable;
         transaction.SessionId = sessionId;
+        transaction.HasSentStatement = true;
         if (isReadOnly)
             return SkipReason.ReadOnly;
 

@@ -34,9 +34,12 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     public string ContextName => context.GetType().Name;
 
     /// <summary>Logs how to fix a failed statement on the fence table, if the error has a known remedy.</summary>
-    public static void OnStatementFailed(HeldLock? held, DbException failure)
+    /// <param name="held">The lock whose token was checked.</param>
+    /// <param name="failure">The error.</param>
+    /// <param name="neededServerConnection">Whether the statement might have waited for a connection pooler.</param>
+    public static void OnStatementFailed(HeldLock? held, DbException failure, bool neededServerConnection)
     {
-        if (FindRemedy(failure) is { } remedy)
+        if (FindRemedy(failure, neededServerConnection) is { } remedy)
             held?.Request.WarnOnce(FencingLog.FenceTableStatementFailed, remedy);
     }
 
@@ -109,13 +112,18 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     private static bool HasCommittedInOtherTransaction(HeldLock held, GuardedTransaction? current) =>
         held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != current;
 
-    private static string? FindRemedy(DbException failure) => failure switch
+    private static string? FindRemedy(DbException failure, bool neededServerConnection) => failure switch
     {
         _ when IsPermissionDenied(failure) => "The database user needs write permission on that table, even for read-only requests",
         { SqlState: UntranslatableCharacter } =>
             "The lock name contains a character that the database encoding does not support. Add |hash to the placeholder that contains it",
         _ when IsConcurrentUpdate(failure) =>
             "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
+
+        // PostgreSQL reports its own timeouts with these states, so such a statement has reached the server.
+        { SqlState: not (LockNotAvailable or QueryCanceled) } when neededServerConnection && IsTimeout(failure) =>
+            "Behind a pooler such as PgBouncer, it might have waited for a server connection. If the pooler has waiting clients, "
+            + FencingLog.PoolSizeAdvice + ". Otherwise, an open transaction has locked the fence row. Set IdleLimit to terminate such transactions",
         _ when IsTimeout(failure) =>
             "It probably waited for the transaction of a previous holder. On PostgreSQL and MySQL, set IdleLimit to terminate such transactions. "
             + "On SQL Server, end the blocking session. On SQLite, it waits for any writer",

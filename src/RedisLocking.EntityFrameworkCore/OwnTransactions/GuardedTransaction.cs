@@ -46,6 +46,9 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets whether this is the library-managed transaction around a single command, which isn't registered with EF Core.</summary>
     public bool IsHidden { get; init; }
 
+    /// <summary>Gets or sets whether the transaction is known to have sent a statement, so that it has a server connection even behind a pooler.</summary>
+    public bool HasSentStatement { get; set; }
+
     /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
     public bool HasSnapshot { get; set; }
 

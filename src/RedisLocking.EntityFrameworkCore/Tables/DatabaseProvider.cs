@@ -18,6 +18,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         TableAccessQuery = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
         BeginWithDefaultsStatement = "COMMIT; BEGIN",
         CommitsInCommand = true,
+        HasPoolers = true,
         MakeReadOnlyStatement = "SET TRANSACTION READ ONLY",
         SnapshotLevels = [IsolationLevel.RepeatableRead, IsolationLevel.Serializable, IsolationLevel.Snapshot],
     };
@@ -104,6 +105,9 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>Gets whether a commit can be appended to a command, and the driver detects that commit.</summary>
     public bool CommitsInCommand { get; init; }
+
+    /// <summary>Gets whether the first statement of a transaction can wait for a connection pooler, such as PgBouncer.</summary>
+    public bool HasPoolers { get; init; }
 
     /// <summary>Gets whether the driver silently continues with autocommit after a deadlock or an implicit commit.</summary>
     public bool EndsTransactionsUnnoticed { get; init; }

@@ -34,7 +34,7 @@ describe() {
     Vendors.Tests) echo '1 min|each feature under the rules of managed services' ;;
     Outage.Tests) echo '3 min|a fault at each Redis call of an operation, outages of each topology, and planned failovers' ;;
     Repository.Tests) echo '5 min|the layers, the packages, the quick start and the Lua scripts' ;;
-    EntityFrameworkCore.Tests) echo '3 min|EF Core on PostgreSQL and MariaDB' ;;
+    EntityFrameworkCore.Tests) echo '3 min|EF Core on PostgreSQL, PgBouncer and MariaDB' ;;
     Cli.Tests) echo '3 min|redislock as a process' ;;
     Samples.Tests) echo '3 min|the samples as processes' ;;
     Server.Tests) echo '2 min|the service, its dashboard and generated clients' ;;

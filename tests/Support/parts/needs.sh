@@ -59,7 +59,8 @@ needs_of_project() {
     AspNetCore.Tests) echo chromium nginx ;;
     Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
     Cli.Tests) echo script ;;
-    EntityFrameworkCore.Tests | ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
+    EntityFrameworkCore.Tests) echo postgresql pgbouncer mariadb ;;
+    ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
     Repository.Tests) echo git luacheck curl powershell ;;
     Samples.Tests) echo postgresql chromium ;;
     Server.Tests) echo chromium nginx node npm client-generators ;;
@@ -122,7 +123,7 @@ is_present() {
     postgresql) has_program initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
     mariadb) PATH=$PATH:/usr/sbin has_program mariadbd ;;
     chromium) has_program chromium-headless-shell chromium chromium-browser google-chrome ;;
-    dockerd | runc | iptables | ip | conntrack) PATH=$PATH:/usr/sbin has_program "$1" ;;
+    pgbouncer | dockerd | runc | iptables | ip | conntrack) PATH=$PATH:/usr/sbin has_program "$1" ;;
     wine64) PATH=$PATH:/usr/lib/wine has_program wine64 ;;
     cni-plugins) [ -x /usr/lib/cni/bridge ] ;;
     system-python) [ -x /usr/bin/python3 ] ;;

@@ -8,10 +8,11 @@ internal static class PostgresProgram
     // PostgreSQL doesn't run as root. The Debian package creates this user.
     private const string User = "postgres";
 
-    public static string Find(string name) => GetSearchFolders().Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
+    public static string Find(string name, string package = "postgresql") =>
+        GetSearchFolders().Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException(
             $"These tests run against a real PostgreSQL, and the program {name} was not found on this machine. Install it: " +
-            "'apt-get install postgresql' on Debian and Ubuntu, 'brew install postgresql' on macOS; or run 'tests/run.sh install'.");
+            $"'apt-get install {package}' on Debian and Ubuntu, 'brew install {package}' on macOS; or run 'tests/run.sh install'.");
 
     /// <summary>Returns the command line, which switches to the <c>postgres</c> user if this process runs as root.</summary>
     public static IReadOnlyList<string> CreateCommand(params IEnumerable<string> command) =>
@@ -32,7 +33,7 @@ internal static class PostgresProgram
     private static IEnumerable<string> GetSearchFolders()
     {
         var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return [.. path, .. GetVersionFolders("/usr/lib/postgresql"), "/usr/local/bin", "/opt/homebrew/opt/postgresql/bin"];
+        return [.. path, .. GetVersionFolders("/usr/lib/postgresql"), "/usr/sbin", "/usr/local/bin", "/opt/homebrew/opt/postgresql/bin"];
     }
 
     private static IEnumerable<string> GetVersionFolders(string parent) =>

@@ -1,0 +1,79 @@
+using System.Reflection;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+// This part keeps the token check of GetDbTransaction(), which is synchronous, from waiting for a connection pooler such as PgBouncer. Npgsql sends BEGIN
+// with the first statement of a transaction, so that statement waits for a server connection. If every thread of the pool blocks in it, the transactions
+// that have the server connections can't continue.
+//
+// The remedy is to await another statement first. That costs a round trip and starts the transaction earlier, so it applies only to an endpoint or message
+// type that has already begun a transaction with the synchronous check, behind a pooler.
+internal sealed partial class ContextFence
+{
+    // Unlike a query, this statement creates no snapshot, and can precede SET TRANSACTION.
+    private const string StatementWithoutEffect = "SHOW transaction_read_only";
+
+    private static readonly TimeSpan LongBlockingTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gets a value indicating whether the current request should call <see cref="WaitForServerConnectionAsync"/> in a new transaction.</summary>
+    public bool MayBlockOnPooler => options.BlockingRequests.ContainsCurrent;
+
+    /// <summary>Waits until the pooler has assigned a server connection to the current transaction, if there is one.</summary>
+    public Task WaitForServerConnectionAsync(CancellationToken cancellationToken)
+    {
+        // Tenants of one context type can have different database providers.
+        if (!_checker.Rows.Provider.HasPoolers || GetCurrentTransaction() is not { HasSentStatement: false } transaction)
+            return Task.CompletedTask;
+        if (transaction.FindSession(connection.DbConnection) is not { } session)
+            return Task.CompletedTask;
+
+        transaction.HasSentStatement = true;
+        session.CommandTimeout = connection.CommandTimeout;
+        return session.ExecuteAsync(StatementWithoutEffect, [], cancellationToken);
+    }
+
+    /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
+    private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check)
+    {
+        var time = locks[0].Time;
+        var start = time.GetTimestamp();
+        var needsServerConnection = _checker.Rows.Provider.HasPoolers && check.Transaction is not { HasSentStatement: true };
+        try
+        {
+            await _checker.EnsureRowStateAsync(locks, check with { IsSynchronous = true }, CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (needsServerConnection)
+                OnThreadBlocked(locks[0], check.Transaction, time.GetElapsedTime(start));
+        }
+    }
+
+    private void OnThreadBlocked(HeldLock held, GuardedTransaction? transaction, TimeSpan duration)
+    {
+        if (transaction?.SessionId is long sessionId)
+        {
+            if (IsDirectConnectionTo(sessionId))
+                return;
+            options.BlockingRequests.AddCurrent();
+        }
+
+        if (duration >= LongBlockingTime)
+            held.Request.WarnOnce(FencingLog.ThreadBlockedByCheck, Warnings.ContextName);
+    }
+
+    // A pooler gives its clients an invented process ID. NpgsqlConnection.ProcessID is public, but this package doesn't reference the driver.
+    private bool IsDirectConnectionTo(long sessionId)
+    {
+        var driverConnection = connection.DbConnection;
+        try
+        {
+            return driverConnection.GetType().GetProperty("ProcessID")?.GetValue(driverConnection) is int processId && processId == sessionId;
+        }
+        catch (TargetInvocationException)
+        {
+            return true; // The connection is broken, so there is no evidence of a pooler.
+        }
+    }
+}
