@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Core.Logging;
 
 namespace RedisLocking.AspNetCore.Idempotency;
@@ -164,6 +165,10 @@ internal sealed class IdempotencyMiddleware(
             var pending = new PendingResponse(responseStore, policy, request, record, lease!) { Retry = _responseRetry };
             var pipeline = GetPipelineWithHandlerStart(endpoint.Endpoint);
             await runner.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
+
+            // Before the endpoint, this check could create the request's database context before its tenant is selected.
+            if (responseStore is IPooledResponseStore pooledStore)
+                pooledStore.WarnIfConnectionIsHeld(context.RequestServices, tags.Route);
             return;
         }
 

@@ -1,8 +1,12 @@
+using System.Data;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.EntityFrameworkCore.Tables;
 
@@ -13,9 +17,11 @@ namespace RedisLocking.EntityFrameworkCore.Answers;
 /// source, credentials and interceptors.
 /// </summary>
 /// <remarks>Responses that were stored before this store was enabled are in the lock provider's store. They are still replayed until they expire.</remarks>
-internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scopes, IServiceProvider services) : IAnswerStore
+internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scopes, IServiceProvider services) : IAnswerStore, IPooledResponseStore
     where TContext : DbContext
 {
+    private readonly OnceFlag _heldConnectionWarning = new();
+
     // Resolved lazily, so that startup doesn't wait for the application's Redis client.
     private IAnswerStore? ProviderStore => field ??= ProviderServices.FindStore(services);
 
@@ -42,6 +48,32 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
     {
         ArgumentNullException.ThrowIfNull(answer);
         return ExecuteAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
+    }
+
+    public void WarnIfConnectionIsHeld(IServiceProvider requestServices, string route)
+    {
+        if (FindContextWithPooledConnection(requestServices) is not { } context)
+            return;
+
+        if (_heldConnectionWarning.TrySet())
+            FencingLog.ConnectionHeldDuringResponseStore(FencingLog.CreateLogger(context), route, typeof(TContext).Name);
+    }
+
+    private static TContext? FindContextWithPooledConnection(IServiceProvider requestServices)
+    {
+        try
+        {
+            var context = requestServices.GetService<TContext>();
+            if (ContextState.Find(context) is not { Connection.DbConnection.State: ConnectionState.Open })
+                return null;
+
+            // SQLite, the only database with one writer, doesn't limit the number of connections.
+            return LockingTables.Get(context!).Provider.HasOneWriter ? null : context;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null; // The context is disposed or can't be created. It's needed only for a warning, which must not fail the request.
+        }
     }
 
     /// <summary>Returns the record in the lock provider's store if it has a response. A pending record there is ignored.</summary>

@@ -173,4 +173,10 @@ internal static partial class FencingLog
         "Old fence rows of {Context} aren't removed, because the context is a singleton, whose connection can't be used concurrently. Register it "
         + "as scoped, or set RemoveOldRows to false and call AddFencingCleanup with a step that opens a separate connection")]
     public static partial void CleanupSkippedForSingleton(ILogger logger, string context);
+
+    [LoggerMessage(136, LogLevel.Warning,
+        "{Request} keeps the connection of {Context} open while StoreAnswers needs a second one from the same pool. If concurrent requests fill the "
+        + "pool, they wait for each other, responses aren't stored, and retries run again. Close the connection before the handler returns, and don't "
+        + "open it or begin a transaction in middleware. To select a tenant, use a DbConnectionInterceptor")]
+    public static partial void ConnectionHeldDuringResponseStore(ILogger logger, string request, string context);
 }
