@@ -13,6 +13,9 @@ internal enum Fencing
 
     /// <summary><c>[Locked]</c> and <c>GuardOwnTransactions</c>.</summary>
     OwnTransactions,
+
+    /// <summary>A lease from <c>ILockProvider</c> and <c>RunWithFenceAsync</c>.</summary>
+    AcquiredLease,
 }
 
 /// <summary>Determines how a request runs its locked steps and begins its transactions.</summary>
@@ -37,6 +40,8 @@ internal class ExecutionMode(Fencing fencing)
     {
         if (fencing == Fencing.None)
             return call.RunBodyAsync();
+        if (fencing == Fencing.AcquiredLease)
+            return RunWithAcquiredLeaseAsync(call);
 
         var omitsFencedAttribute = isNested && call.Step.Operation == Blocks.LockOnly;
         var isFenced = fencing == Fencing.FencedAttribute && !omitsFencedAttribute;
@@ -53,6 +58,16 @@ internal class ExecutionMode(Fencing fencing)
     {
     }
 
+    // RunWithFenceAsync requires the scope if a transaction begins before the call. Otherwise, a random flag of the step selects the form.
+    protected static bool PassesScope(Call call) => call.Request.Transaction is not null || !call.Step.IsAsync;
+
+    private static async Task RunWithAcquiredLeaseAsync(Call call)
+    {
+        var lease = await call.Request.GetOrAcquireLeaseAsync(call.Number);
+        var scope = PassesScope(call) ? call.Request.Scope : null;
+        await lease.RunWithFenceAsync(call.RunBodyAsync, scope);
+    }
+
     [Locked("lock{Number}", ShareHeld = true)]
     private sealed record LockedRequest(int Number);
 
@@ -64,7 +79,7 @@ internal class ExecutionMode(Fencing fencing)
 /// Models plain EF Core plus the only difference that <c>GuardOwnTransactions</c> makes without a second holder: change detection runs when a locked request
 /// completes. That matters if the application undoes a change later.
 /// </summary>
-internal sealed class DetectChangesAfterLockMode() : ExecutionMode(Fencing.None)
+internal sealed class DetectChangesAfterLockMode(Fencing modeled) : ExecutionMode(Fencing.None)
 {
     public override async Task LockAsync(Call call, bool isNested)
     {
@@ -74,7 +89,8 @@ internal sealed class DetectChangesAfterLockMode() : ExecutionMode(Fencing.None)
         }
         finally
         {
-            _ = call.Db.ChangeTracker.Entries(); // Runs change detection, unless the application has turned it off.
+            if (modeled != Fencing.AcquiredLease || PassesScope(call))
+                _ = call.Db.ChangeTracker.Entries(); // Runs change detection, unless the application has turned it off.
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class FencingInvariants(Runner runner)
     public async Task<Finding?> CheckAsync(Run baselineRun, Handler handler, Fencing fencing, int? seed)
     {
         var uncontendedRun = await runner.RunAsync(handler, new ExecutionMode(fencing));
-        if (fencing == Fencing.OwnTransactions && FailedWithStaleSnapshot(uncontendedRun))
+        if (fencing != Fencing.FencedAttribute && FailedWithStaleSnapshot(uncontendedRun))
             return null;
 
         var difference = await FindDifferenceAsync(uncontendedRun, baselineRun, handler, fencing);
@@ -72,7 +72,7 @@ internal sealed class FencingInvariants(Runner runner)
 
         // GuardOwnTransactions runs change detection when a locked request completes, to find unsaved changes.
         // A difference is therefore accepted if plain EF Core has the same result with that extra change detection.
-        var modelRun = await runner.RunAsync(handler, new DetectChangesAfterLockMode());
+        var modelRun = await runner.RunAsync(handler, new DetectChangesAfterLockMode(fencing));
         return uncontendedRun.DescribeDifference(modelRun);
     }
 

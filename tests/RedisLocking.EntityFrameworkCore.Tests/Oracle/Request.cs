@@ -7,6 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvider scope, Shop shop, Pause pause)
 {
     private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<int, ILockLease> _leases = [];
     private int _savepointCount;
     private int _lockDepth;
 
@@ -53,7 +54,23 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
         Db = Prepare(scope.GetRequiredService<OracleDb>());
         if (handler.Has(Settings.ConnectionKeptOpen))
             await Db.Database.OpenConnectionAsync();
-        await RunAsync(handler.Steps);
+        try
+        {
+            await RunAsync(handler.Steps);
+        }
+        finally
+        {
+            foreach (var lease in _leases.Values)
+                await lease.DisposeAsync();
+        }
+    }
+
+    /// <summary>Returns a lease that is held until the handler completes, as the lease of a job is.</summary>
+    public async Task<ILockLease> GetOrAcquireLeaseAsync(int number)
+    {
+        if (!_leases.ContainsKey(number))
+            _leases[number] = await scope.GetRequiredService<ILockProvider>().Mutex($"lock{number}").AcquireAsync(TimeSpan.Zero);
+        return _leases[number];
     }
 
     public async Task RunBodyAsync(Step block)
