@@ -8,6 +8,12 @@ if (builder.Configuration["Gateway"] is { } gateway)
     return;
 }
 
+if (builder.Configuration["Invoices"] is { } invoices)
+{
+    await InvoiceWorker.RunAsync(builder, invoices);
+    return;
+}
+
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;
 
