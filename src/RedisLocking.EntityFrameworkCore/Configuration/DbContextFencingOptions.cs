@@ -4,13 +4,15 @@ using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking;
 
-/// <summary>Provides the options of <c>AddFence</c> and <c>AddFencing</c> for one context type.</summary>
+/// <summary>Provides the options of <c>AddFence</c> for one context type.</summary>
+/// <remarks>
+/// <c>AddFencing</c> has the opposite defaults for <see cref="GuardOwnTransactions"/>, <see cref="StoreAnswers"/> and <see cref="RemoveOldRows"/>.
+/// </remarks>
 public sealed class DbContextFencingOptions
 {
     /// <summary>
     /// Gets or sets whether every <c>[Locked]</c> endpoint and message is fenced in application-managed transactions, without another attribute. A write
-    /// under such a lock is committed only if no newer lock holder has recorded its fencing token. The default is true with <c>AddFence</c>, and false with
-    /// <c>AddFencing</c>.
+    /// under such a lock is committed only if no newer lock holder has recorded its fencing token. The default is true with <c>AddFence</c>.
     /// </summary>
     /// <remarks>A rejected write throws <see cref="LockLostException"/>. The lock is held until the work of its request is committed.</remarks>
     public bool GuardOwnTransactions { get; set; }
@@ -41,14 +43,14 @@ public sealed class DbContextFencingOptions
 
     /// <summary>
     /// Gets or sets whether the responses of idempotent requests are stored in the context's database, unless the application registers another
-    /// <see cref="IAnswerStore"/>. The default is false with <c>AddFence</c>, and true with <c>AddFencing</c>.
+    /// <see cref="IAnswerStore"/>. The default is false with <c>AddFence</c>.
     /// </summary>
     /// <value>An endpoint that is both <c>[Fenced]</c> and <c>[Idempotent]</c> requires this option.</value>
     public bool StoreAnswers { get; set; } = true;
 
     /// <summary>
     /// Gets or sets whether a hosted service deletes expired responses and old fence rows, as configured by <see cref="FencingCleanupOptions"/>. The default
-    /// is true with <c>AddFence</c>, and false with <c>AddFencing</c>.
+    /// is true with <c>AddFence</c>.
     /// </summary>
     public bool RemoveOldRows { get; set; }
 
