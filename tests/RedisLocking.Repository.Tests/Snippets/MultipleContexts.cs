@@ -44,10 +44,17 @@ internal static class MultipleContexts
         #endregion
     }
 
-    public static async Task GuardAsync(ILockProvider locks, DbContext contracts, int id)
+    public static async Task RunWithFenceAsync(ILockProvider locks, DbContext contracts, int id)
+    {
+        #region ef-run-with-fence
+        await using var lease = await locks.Mutex(LockName.Format($"contract:{id}")).AcquireAsync(TimeSpan.FromSeconds(5));
+        await lease.RunWithFenceAsync(() => SignContractAsync(contracts, id));
+        #endregion
+    }
+
+    public static async Task GuardAsync(ILockLease lease, DbContext contracts, int id)
     {
         #region ef-guard
-        await using var lease = await locks.Mutex(LockName.Format($"contract:{id}")).AcquireAsync(TimeSpan.FromSeconds(5));
         await using var transaction = await contracts.Database.BeginTransactionAsync();
         await contracts.GuardAsync(lease);
         await SignContractAsync(contracts, id);
