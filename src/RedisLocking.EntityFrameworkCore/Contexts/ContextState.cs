@@ -342,6 +342,8 @@ internal sealed class ContextState
         var belongsToScope = scope is not null && scope.Owns(Context, request);
         var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: openTransaction is not null);
         scope?.OnRequestCompleted(request);
+        if (!request.OwnsLease)
+            return;
 
         var transactionLeases = openTransaction?.Owner?.DeferredLeases;
         if (transactionLeases is not null)

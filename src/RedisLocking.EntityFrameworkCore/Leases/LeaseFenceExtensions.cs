@@ -19,7 +19,7 @@ public static class LeaseFenceExtensions
     /// <param name="work">Loads, changes and commits the data. Each commit is checked separately.</param>
     /// <param name="scope">
     /// The service scope of the work's contexts. It's needed only for <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>, or if a transaction
-    /// begins before the call or changes are saved after it.
+    /// begins before the call.
     /// </param>
     /// <exception cref="LockLostException">The lease was lost or released before the call, or the database rejected its fencing token.</exception>
     public static Task RunWithFenceAsync(this ILockLease lease, Func<Task> work, IServiceProvider? scope = null)

@@ -38,6 +38,8 @@ internal sealed partial class ContextFence
         var hasUnsaved = false;
         if (belongsToScope && locks.Count > 0 && !isStillGuarded)
             hasUnsaved = _entityTracker.TrackUnsavedChanges(locks);
+        else if (request is RunningLease && locks.Count > 0)
+            hasUnsaved = _entityTracker.TrackUnsavedChangesWithoutDetection(locks);
 
         var isInOpenTransactionScope = _transaction is { DriverTransaction: null, IsOpen: true };
         if (hasUnsaved || hasTransaction || isInOpenTransactionScope)

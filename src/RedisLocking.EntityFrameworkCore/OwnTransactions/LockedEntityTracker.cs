@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -12,7 +13,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </summary>
 internal sealed class LockedEntityTracker(DbContext context)
 {
-    private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
+    // Immutable, because a request can complete while another thread uses the context.
+    private ImmutableList<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
     private HashSet<object>? _loadedBeforeLock;
     private HashSet<object>? _attachedAfterRead;
     private bool _hasReadWithoutLock;
@@ -42,12 +44,12 @@ internal sealed class LockedEntityTracker(DbContext context)
 
         // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(TrackedEntities.IsUnsaved));
-        _unsaved.RemoveAll(changes => !changes.Entities.Overlaps(unsaved));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.Entities.Overlaps(unsaved)));
     }
 
     public void Clear()
     {
-        _unsaved.Clear();
+        _unsaved = [];
         _loadedBeforeLock = null;
         _attachedAfterRead = null;
         _hasReadWithoutLock = false;
@@ -130,17 +132,24 @@ internal sealed class LockedEntityTracker(DbContext context)
     {
         try
         {
-            if (TrackedEntities.GetUnsaved(context) is not [_, ..] unsaved)
-                return false;
-
-            var entities = TrackedEntities.ToEntitySet(unsaved);
-            _unsaved.AddRange(locks.Select(held => (held, entities)));
-            return true;
+            return TrackUnsaved(locks, TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
         }
         catch (InvalidOperationException)
         {
             return false; // The changes are invalid. The next save reports that error.
         }
+    }
+
+    /// <summary>Does the same as <see cref="TrackUnsavedChanges"/> for a context that might be in use on another thread.</summary>
+    public bool TrackUnsavedChangesWithoutDetection(List<HeldLock> locks) => TrackUnsaved(locks, OldEntityChanges.FindUnsaved(context));
+
+    private bool TrackUnsaved(List<HeldLock> locks, HashSet<object> entities)
+    {
+        if (entities.Count == 0)
+            return false;
+
+        ImmutableInterlocked.Update(ref _unsaved, current => current.AddRange(locks.Select(held => (held, entities))));
+        return true;
     }
 
     // If the entity has a concurrency token, EF Core itself rejects a stale save.

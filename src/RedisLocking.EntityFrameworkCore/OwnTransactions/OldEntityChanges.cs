@@ -30,6 +30,13 @@ internal sealed record OldEntityChanges(RunningRequest Request, HashSet<object> 
         });
     }
 
+    /// <summary>Returns the entities that have unsaved changes, without change detection. Entities that the context doesn't track yet are missed.</summary>
+    public static HashSet<object> FindUnsaved(DbContext context)
+    {
+        var unsaved = ReadOrEmpty(() => GetEntries(context).Where(entry => !IsUnchanged(entry)).Select(entry => entry.ToEntityEntry().Entity));
+        return new HashSet<object>(unsaved, ReferenceEqualityComparer.Instance);
+    }
+
     private static IEnumerable<IUpdateEntry> GetEntries(DbContext context) => context.GetService<IUpdateAdapterFactory>().Create().Entries;
 
     private static bool IsUnchanged(IUpdateEntry entry)
@@ -50,7 +57,7 @@ internal sealed record OldEntityChanges(RunningRequest Request, HashSet<object> 
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return []; // The context is disposed or in use. The result is needed only for a warning, which must not fail the request.
+            return []; // The context is disposed or in use on another thread, which must not fail the request.
         }
     }
 }

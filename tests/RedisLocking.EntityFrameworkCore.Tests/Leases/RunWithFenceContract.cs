@@ -127,11 +127,37 @@ public abstract class RunWithFenceContract(Databases databases, Provider provide
     }
 
     [Fact]
-    public async Task Save_after_the_call_is_fenced_if_the_scope_is_passed()
+    public async Task Rejected_change_fails_the_save_of_the_next_item_until_the_context_is_cleared()
+    {
+        Start();
+        await using (var lease = await AcquireAsync(Source.Mutex))
+        {
+            await lease.RunWithFenceAsync(() => BuyAsync(Db));
+            await BuyAsNewerHolderAsync(lease);
+            await Should.ThrowAsync<LockLostException>(() => lease.RunWithFenceAsync(() => BuyAsync(Db)));
+        }
+
+        await Should.ThrowAsync<LockLostException>(() => Lease.RunWithFenceAsync(InsertNextItemAsync));
+        Db.ChangeTracker.Clear();
+        var savedCount = await Lease.RunWithFenceAsync(InsertNextItemAsync);
+
+        savedCount.ShouldBe(1);
+
+        Task<int> InsertNextItemAsync()
+        {
+            Db.Add(new Product { Id = OtherProductId });
+            return Db.SaveChangesAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Change_that_is_saved_after_the_call_is_fenced(bool passesScope)
     {
         Start();
         await using var lease = await AcquireAsync(Source.Mutex);
-        await lease.RunWithFenceAsync(ChangeWithoutSavingAsync, Scope);
+        await lease.RunWithFenceAsync(ChangeWithoutSavingAsync, passesScope ? Scope : null);
         await BuyAsNewerHolderAsync(lease);
 
         await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());

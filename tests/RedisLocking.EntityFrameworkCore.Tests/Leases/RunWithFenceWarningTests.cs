@@ -83,7 +83,7 @@ public sealed class RunWithFenceWarningTests(Databases databases) : LockedShopTe
     }
 
     [Fact]
-    public async Task Save_after_a_call_without_a_scope_logs_that_it_is_not_fenced()
+    public async Task Change_after_a_call_without_a_scope_logs_that_it_is_not_fenced()
     {
         Start();
         var product = await Lease.RunWithFenceAsync(() => Db.Products.SingleAsync(row => row.Id == Id));
