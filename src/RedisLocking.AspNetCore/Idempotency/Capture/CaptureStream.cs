@@ -31,7 +31,10 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
     public ReadOnlyMemory<byte> BufferedBytes => _buffer.GetBuffer().AsMemory(0, (int)_buffer.Length);
 
-    private bool MustForward => IsStream || _buffer.Length > maxBytes || HasEventStreamContentType;
+    private bool MustForward => HasStreamedBody || _buffer.Length > maxBytes;
+
+    // A response such as 204 No Content has nothing to stream, so it's stored like any other. Kestrel rejects even an empty write to it.
+    private bool HasStreamedBody => (IsStream || HasEventStreamContentType) && StoredResponse.StatusAllowsBody(response.StatusCode);
 
     private bool IsDeclaredLengthTooLarge => response.ContentLength > maxBytes;
 
