@@ -177,4 +177,9 @@ internal static partial class RequestLog
         "Retries of a request to {Route} are rejected because its idempotency lock '{LockName}' has been held for at least {Seconds} seconds. "
         + "If the handler hangs, force-release the lock to cancel it, and add a request timeout. A retry can then run the handler again")]
     public static partial void IdempotencyKeyStuck(this ILogger logger, string route, string lockName, int seconds);
+
+    [LoggerMessage(38, LogLevel.Warning,
+        "Responses of {Route} cannot be replayed because the endpoint disables response buffering. A client disconnect cancels the request, and a retry "
+        + "receives 410. For a reverse proxy such as YARP, move idempotency to the backend. For a stream, start the work in a separate idempotent request")]
+    public static partial void ResponseBufferingDisabled(this ILogger logger, string route);
 }

@@ -39,6 +39,9 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     /// <summary>Gets the one-time warning that a lock is acquired before the idempotency check, so that a replay also needs it.</summary>
     public OnceFlag LockedBeforeReplayWarning { get; } = new();
 
+    /// <summary>Gets the one-time warning that the endpoint disables buffering, so that its responses can't be replayed.</summary>
+    public OnceFlag BufferingDisabledWarning { get; } = new();
+
     /// <summary>Returns whether requests with this HTTP method can change state, and therefore must not run twice.</summary>
     public static bool IsUnsafeMethod(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method)

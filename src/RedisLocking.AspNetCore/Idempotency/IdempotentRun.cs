@@ -64,6 +64,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         };
         var delivery = ResponseRules.GetDelivery(pending.State, policy, outcome);
         Report(delivery, endpoint, pending, request);
+        if (captured.IsBufferingDisabled && response is { Body: null })
+            WarnOfDisabledBuffering(endpoint);
 
         // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
         await endpointLockRelease.Completion.ConfigureAwait(false);
@@ -202,6 +204,12 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
 
         if (endpoint.StoredAfterCommitWarning.TrySet())
             logger.ResponseOutsideTransaction(endpoint.Tags.Route, request.CommittedMessage!.Name);
+    }
+
+    private void WarnOfDisabledBuffering(IdempotentEndpoint endpoint)
+    {
+        if (endpoint.BufferingDisabledWarning.TrySet())
+            logger.ResponseBufferingDisabled(endpoint.Tags.Route);
     }
 
     private void LogProblem(ResponseProblem problem, PendingResponse pending, RequestTags tags)

@@ -47,6 +47,9 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
     public bool IsStream => _stream.IsStream;
 
+    /// <summary>Gets a value indicating whether the endpoint has requested streaming, as opposed to exceeding the size limit.</summary>
+    public bool IsBufferingDisabled { get; private set; }
+
     /// <inheritdoc cref="CaptureStream.DefersEnd"/>
     public bool DefersEnd => _stream.DefersEnd;
 
@@ -80,6 +83,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
             return;
 
         _stream.StartStreaming();
+        IsBufferingDisabled = true;
         base.DisableBuffering();
     }
 
