@@ -25,8 +25,8 @@ public enum LockRejectionReason
     KeyReused,
 
     /// <summary>
-    /// A previous request with this <c>Idempotency-Key</c> was processed, but its response can't be replayed, for example because it was too large,
-    /// streamed, or truncated.
+    /// A previous request with this <c>Idempotency-Key</c> was started, but its response can't be replayed, for example because it was too large,
+    /// streamed, or truncated. A disconnect or a timeout might have canceled that request.
     /// </summary>
     AnswerGone,
 

@@ -31,7 +31,8 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
     public Task WriteResponseGoneAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.AnswerGone, StatusCodes.Status410Gone,
         "The response is no longer available",
-        "The request with this Idempotency-Key was processed, but its response was not stored. It will not be processed again."));
+        "The request with this Idempotency-Key was started, but its response was not stored. It will not be processed again. "
+        + "Check whether it completed before you send it with a new key."));
 
     public Task WriteOutcomeUnknownAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.OutcomeUnknown, StatusCodes.Status410Gone, "The outcome is unknown",
