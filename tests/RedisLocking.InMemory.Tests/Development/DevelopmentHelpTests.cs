@@ -24,7 +24,7 @@ public sealed class DevelopmentHelpTests : IDisposable
 
         exception.Message.ShouldMatch(@"^Lock 'order:42' is already held by this async flow, which would wait for itself\. " +
             @"It was acquired at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.ShipAsync \(.*DevelopmentHelpTests\.cs:\d+\) " +
-            @"and requested again at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.InvoiceAsync \(.*DevelopmentHelpTests\.cs:\d+\)\.$");
+            @"and requested again at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.InvoiceAsync \(.*DevelopmentHelpTests\.cs:\d+\)\. ");
     }
 
     [Fact]
@@ -92,7 +92,8 @@ public sealed class DevelopmentHelpTests : IDisposable
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(
             () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(DoNothing)).WithTestTimeout());
 
-        exception.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
+        exception.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself. "
+            + "If this is independent background work that the holder does not await, start its task inside 'using (ExecutionContext.SuppressFlow())'.");
         _warnings.Lines.ShouldBeEmpty();
     }
 
