@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking;
 
 /// <summary>
-/// Runs message handlers under the locks that <see cref="LockedAttribute"/> specifies, in any pipeline. <c>AddRedisLocks</c>, <c>AddRedisLocking</c>,
+/// Runs message handlers under the locks that <see cref="LockedAttribute"/> specifies, in any pipeline. <c>AddRedisLocks</c>,
 /// <c>AddInMemoryLocking</c>, and <c>AddTestLocking</c> register this service.
 /// </summary>
 public interface IMessageLocks

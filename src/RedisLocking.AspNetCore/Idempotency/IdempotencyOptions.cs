@@ -23,13 +23,13 @@ public sealed class IdempotencyOptions
 
     /// <summary>
     /// Gets or sets a function that identifies the caller of a request. Keys are scoped to the caller, so two callers can use the same key without
-    /// receiving each other's responses.
+    /// receiving each other's responses. The result replaces the user's identity, so a function that returns a tenant must also include the user.
     /// </summary>
     /// <value>
     /// The default is null, which uses the <c>sub</c> claim, the name identifier claim, or the user name, in that order. All anonymous callers are treated as
     /// one caller.
     /// </value>
-    /// <remarks>A multitenant application can include the tenant in the result.</remarks>
+    /// <remarks>If a deployment changes the result, a retry of a previous request runs again.</remarks>
     public Func<HttpContext, string>? Caller { get; set; }
 
     /// <summary>

@@ -4,12 +4,12 @@ namespace RedisLocking;
 /// Runs a request once for each <c>Idempotency-Key</c>. A client that didn't receive a response can retry with the same key and receives the first
 /// response. By default, responses are stored for 24 hours. If no response was stored, for example after an exception, a 5xx status code, or a crash,
 /// the handler runs again unless <see cref="IdempotencyPolicy.AtMostOnce"/> is set. With <c>builder.AddRedisLocks()</c>, a request without a key runs
-/// as it would without the attribute. With <c>AddEndpointLocking()</c>, it's rejected with status code 400.
+/// as it would without the attribute.
 /// </summary>
 /// <remarks>
 /// <para>
 /// The attribute applies to every HTTP method except GET, HEAD, OPTIONS, TRACE, CONNECT, and QUERY. If the attribute is invalid, the application fails to
-/// start.
+/// start. If the application calls the older <c>AddEndpointLocking()</c>, a request without a key is rejected with status code 400.
 /// </para>
 /// <para>
 /// Endpoints with the same route must differ in name, group name, hosts, or accepted content types. Otherwise, a warning is logged, and you should call

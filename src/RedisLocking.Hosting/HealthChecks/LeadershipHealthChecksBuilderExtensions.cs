@@ -13,13 +13,14 @@ public static class LeadershipHealthChecksBuilderExtensions
     /// <summary>
     /// Adds a health check with the tag <c>leader</c>. It's healthy while this application instance is the leader of an election that
     /// <c>AddLeaderElectedService</c> added. To route requests only to the leader, map the checks with this tag to a separate endpoint, and
-    /// configure the load balancer to probe it. The check sends no commands to the store.
+    /// configure the load balancer to probe it. Exclude the tag from your other health endpoints, or they fail on every other instance.
+    /// The check sends no commands to the store.
     /// </summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="election">The name of the election.</param>
     /// <param name="followerStatus">
     /// The status on an instance that isn't the leader. The default is <see cref="HealthStatus.Unhealthy"/>, so that a load balancer
-    /// skips the instance. Exclude the checks with this tag from your liveness endpoint.
+    /// skips the instance.
     /// </param>
     public static IHealthChecksBuilder AddLeadership(this IHealthChecksBuilder builder, LockName election, HealthStatus? followerStatus = null)
     {

@@ -38,7 +38,7 @@ public static class MediatRLockingExtensions
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }
 
-    /// <summary>Adds locking in the same way as <see cref="AddMediatRLocking"/>, but acquires the locks at this position among the behaviors.</summary>
+    /// <summary>Acquires the locks of <c>[Locked]</c> requests at this position among the behaviors, instead of before all of them.</summary>
     /// <param name="configuration">
     /// The MediatR configuration. Behaviors run in the order in which they're added. Add locking after validation behaviors and before a behavior
     /// that opens a transaction, so that the lock is held until after the commit. Post-processors that are added with <c>AddRequestPostProcessor</c>

@@ -105,12 +105,13 @@ public sealed class RedisLockOptions : IRedisOptions
 
     /// <summary>
     /// Gets or sets how long a caller continues to wait for a lock after an operation fails because Redis is unavailable. When this time or the
-    /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown.
+    /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown. It also limits how long an idempotent request retries storing its
+    /// response in Redis.
     /// </summary>
-    /// <value>Zero or more. The default is 15 s.</value>
+    /// <value>Zero or more. The default is 15 s. After a longer outage, an idempotent response isn't stored, and a retry runs the handler again.</value>
     /// <remarks>
     /// With zero, the wait fails as soon as an operation fails. If the first attempt to connect fails, the value is ignored until the provider has
-    /// connected. It also limits the wait for <see cref="ReplicaAcks"/>, and how long an idempotent request retries storing its response in Redis.
+    /// connected. It also limits the wait for <see cref="ReplicaAcks"/>.
     /// </remarks>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
