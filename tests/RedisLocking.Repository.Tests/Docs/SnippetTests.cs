@@ -11,7 +11,7 @@ public sealed class SnippetTests
     public void Documented_code_matches_the_compiled_snippets()
     {
         var regions = RepositoryFiles.Find("tests/RedisLocking.Repository.Tests/Snippets", "*.cs")
-            .Concat(RepositoryFiles.Find("tests/RedisLocking.AspNetCore.Tests/Snippets", "*.cs"))
+            .Concat(RepositoryFiles.Find("tests/System/RedisLocking.Recipes.Tests", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Testing.Tests/Snippets", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.SetUp.Tests/Pipelines", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.MediatR.Tests/Containers", "*.cs"))

@@ -25,7 +25,7 @@ internal static class ControllerAndJobRecipes
     public static async Task RunJobNowAsync(ILockProvider locks, CancellationToken ct)
     {
         #region question-run-now
-        await locks.Mutex("report").RunAsync(TimeSpan.FromMinutes(1), (lease, stop) => WriteReportAsync(stop), ct);
+        await locks.Mutex("report").RunAsync(TimeSpan.FromMinutes(1), (lease, stop) => lease.RunWithFenceAsync(() => WriteReportAsync(stop)), ct);
         #endregion
     }
 

@@ -9,7 +9,7 @@ public static class Jobs
 {
     public interface IReports
     {
-        Task WriteAsync(DateTimeOffset night, FencingToken token, CancellationToken ct);
+        Task WriteAsync(JobRun run, CancellationToken ct);
     }
 
     public static void Add(WebApplicationBuilder builder)
@@ -22,19 +22,8 @@ public static class Jobs
     public static async Task<JobOutcome> RunAsync(ILockProvider locks, IReports reports, DateTimeOffset scheduledTime, CancellationToken stop)
     {
         #region run-once
-        JobOutcome outcome = await locks.Job("nightly-report").RunOnceAsync(
-            scheduledTime, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop);
+        JobOutcome outcome = await locks.Job("nightly-report").RunOnceAsync(scheduledTime, (run, ct) => reports.WriteAsync(run, ct), stop);
         #endregion
         return outcome;
     }
-
-    #region shared-storage-job
-    public sealed class ImportJob(ILockProvider locks)
-    {
-        public async Task RunAsync(int tenantId, CancellationToken ct) =>
-            await locks.Mutex(LockName.Format($"import:{tenantId}")).TryRunAsync((lease, stop) => ImportAsync(tenantId, stop), ct);
-    }
-    #endregion
-
-    private static Task ImportAsync(int tenantId, CancellationToken ct) => File.WriteAllTextAsync($"{tenantId}.txt", "", ct);
 }

@@ -45,6 +45,7 @@ describe() {
     Fencing.Tests) echo '1 min|the SQL fence on PostgreSQL and MariaDB' ;;
     Matrix.Tests) echo '1 min|generated web applications, with and without their locks' ;;
     Migration.Tests) echo '1 min|the adapters, and switching libraries under load' ;;
+    Recipes.Tests) echo '1 min|the recipes of the manual on the real frameworks' ;;
     SetUp.Tests) echo '1 min|applications with valid and invalid setups' ;;
     Simulation.Tests) echo '1 min|the engine in virtual time' ;;
     TestSupport.Tests) echo '20 s|the test servers and proxies' ;;

@@ -16,11 +16,7 @@ internal static class ReadersCode
 
     public static Task MarkAsPaidAsync(DbTransaction transaction) => PayAsync(transaction);
 
-    public static Task SendPaymentAsync(Guid key) => PayAsync(key);
-
-    public static Task RetryAsync(Func<Task> attempt) => attempt();
-
-    public static Task SaveAsync(int id, ILockLease lease) => File.WriteAllTextAsync($"{id}.txt", "", lease.Lost);
+    public static Task AddLineAsync(int id, ShopDb db) => PayAsync(id, db);
 
     public static Task ImportAsync(CancellationToken ct) => File.WriteAllTextAsync("imported.txt", "", ct);
 

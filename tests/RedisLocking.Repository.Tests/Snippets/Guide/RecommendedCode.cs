@@ -16,19 +16,6 @@ internal static class RecommendedCode
         #region guide-case-right
         app.MapPost("/users", [Locked("register:{body:email|trim|lower}")] (NewUser user) => RegisterAsync(user));
         #endregion
-
-        #region guide-tenant
-        app.MapPost("/orders/{id}/pay",
-            [Locked("tenant:{claim:tenant}:order:{id}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (int id) => PayAsync(id));
-        #endregion
-    }
-
-    public static async Task RepeatAsync()
-    {
-        #region guide-key-right
-        var key = Guid.NewGuid();
-        await RetryAsync(() => SendPaymentAsync(key));
-        #endregion
     }
 
     public static async Task WriteAsync(DbTransaction transaction, ILockLease lease, SqlFence fence)
@@ -37,21 +24,6 @@ internal static class RecommendedCode
         await fence.GuardAsync(transaction, lease);
         await MarkAsPaidAsync(transaction);
         await transaction.CommitAsync();
-        #endregion
-    }
-
-    public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
-    {
-        #region guide-handle-right
-        await using var lease = await locks.Attach(handle).HoldAsync();
-        try
-        {
-            await SaveAsync(id, lease);
-        }
-        finally
-        {
-            await lease.DetachAsync();
-        }
         #endregion
     }
 

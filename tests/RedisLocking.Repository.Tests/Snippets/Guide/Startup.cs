@@ -59,7 +59,7 @@ internal static class Startup
         #region guide-exactly-once
         builder.AddFence<ShopDb>(options => options.StoreAnswers = true);
         var app = builder.Build();
-        app.MapPost("/orders/{id}/checkout", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
+        app.MapPost("/orders/{id}/lines", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => AddLineAsync(id, db));
         #endregion
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using RedisLocking.Jobs;
 
-namespace RedisLocking.SetUp.Tests.Pipelines;
+namespace RedisLocking.Recipes.Tests.Background;
 
 /// <summary>Records the occurrences for which a scheduled job has run.</summary>
 public sealed class WrittenReports
@@ -9,7 +10,11 @@ public sealed class WrittenReports
 
     public IReadOnlyList<DateTimeOffset> Occurrences => [.. _occurrences];
 
-    public Task WriteAsync(DateTimeOffset occurrence, FencingToken token, CancellationToken cancellationToken)
+    public WriteFaults Faults { get; } = new();
+
+    public Task WriteAsync(JobRun run, CancellationToken cancellationToken) => Faults.RunAsync(() => RecordAsync(run.Occurrence), cancellationToken);
+
+    private Task RecordAsync(DateTimeOffset occurrence)
     {
         _occurrences.Enqueue(occurrence);
         return Task.CompletedTask;

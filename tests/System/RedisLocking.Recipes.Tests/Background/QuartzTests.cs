@@ -7,12 +7,10 @@ using Quartz;
 using Quartz.Impl;
 using Quartz.Spi;
 using RedisLocking.Jobs;
-using RedisLocking.TestSupport;
 
-namespace RedisLocking.SetUp.Tests.Pipelines;
+namespace RedisLocking.Recipes.Tests.Background;
 
 /// <summary>Tests the documented Quartz job on two independent schedulers.</summary>
-[Tier.Unit]
 public sealed class QuartzTests
 {
     [Fact]
@@ -20,7 +18,7 @@ public sealed class QuartzTests
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
-        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var lifetime = CreateLifetime();
         var earlyJob = new RecordingJobFactory(new NightlyReport(locks, reports, lifetime));
         var lateJob = new RecordingJobFactory(new NightlyReport(locks, reports, lifetime));
         var firstScheduler = await ScheduleAsync(earlyJob);
@@ -48,7 +46,7 @@ public sealed class QuartzTests
         await using var locks = new InMemoryLockProvider();
         await using var running = await locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero);
         var reports = new WrittenReports();
-        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var lifetime = CreateLifetime();
         var scheduler = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, lifetime)));
         await scheduler.Start();
         await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
@@ -59,14 +57,61 @@ public sealed class QuartzTests
         reports.Occurrences.ShouldBeEmpty();
     }
 
-    private static async Task<IScheduler> ScheduleAsync(RecordingJobFactory jobs)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Waiting_Quartz_scheduler_takes_over_after_a_shutdown_or_a_failure(bool shutsDown)
+    {
+        await using var locks = new InMemoryLockProvider();
+        var reports = new WrittenReports();
+        var write = reports.Faults.PauseNext();
+        var firstLifetime = CreateLifetime();
+
+        // The second scheduler is created first, so that it has every occurrence of the first scheduler.
+        var second = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, CreateLifetime())));
+        var first = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, firstLifetime)));
+        await first.Start();
+        await write.WaitUntilReachedAsync();
+        var interrupted = (await locks.Job("nightly-report").GetStatusAsync()).LastStarted!.Value;
+        await second.Start();
+        await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
+
+        if (shutsDown)
+            firstLifetime.StopApplication();
+        else
+            write.Fail();
+
+        await Eventually.BecomesTrueAsync(() => reports.Occurrences.Contains(interrupted), "the interrupted occurrence is complete");
+        await Task.WhenAll(first.Shutdown(waitForJobsToComplete: true), second.Shutdown(waitForJobsToComplete: true));
+        reports.Occurrences.ShouldBeUnique();
+    }
+
+    [Fact]
+    public async Task Manually_triggered_Quartz_job_runs()
+    {
+        await using var locks = new InMemoryLockProvider();
+        var reports = new WrittenReports();
+        var job = new RecordingJobFactory(new NightlyReport(locks, reports, CreateLifetime()));
+        var scheduler = await ScheduleAsync(job, "0 0 0 1 1 ? 2099");
+        await scheduler.Start();
+
+        await scheduler.TriggerJob(new JobKey("report"));
+
+        await Eventually.BecomesTrueAsync(() => !job.Completed.IsEmpty, "the job has completed");
+        await scheduler.Shutdown(waitForJobsToComplete: true);
+        reports.Occurrences.ShouldHaveSingleItem();
+    }
+
+    private static ApplicationLifetime CreateLifetime() => new(NullLogger<ApplicationLifetime>.Instance);
+
+    private static async Task<IScheduler> ScheduleAsync(RecordingJobFactory jobs, string schedule = "* * * * * ?")
     {
         // With this threshold, every late trigger is treated as a misfire.
         var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
         var scheduler = await new StdSchedulerFactory(settings).GetScheduler();
         scheduler.JobFactory = jobs;
-        var trigger = TriggerBuilder.Create().WithCronSchedule("* * * * * ?", cron => cron.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
-        await scheduler.ScheduleJob(JobBuilder.Create<NightlyReport>().Build(), trigger);
+        var trigger = TriggerBuilder.Create().WithCronSchedule(schedule, cron => cron.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
+        await scheduler.ScheduleJob(JobBuilder.Create<NightlyReport>().WithIdentity("report").Build(), trigger);
         return scheduler;
     }
 
@@ -80,8 +125,9 @@ public sealed class QuartzTests
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, application.ApplicationStopping);
             try
             {
-                var outcome = await locks.Job("nightly-report").RunOnceAsync(
-                    context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop.Token);
+                // After TriggerJob, the time has a fraction of a second.
+                var due = DateTimeOffset.FromUnixTimeSeconds(context.ScheduledFireTimeUtc!.Value.ToUnixTimeSeconds());
+                var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(run, ct), stop.Token);
                 if (outcome == JobOutcome.GivenUp)
                     throw new JobExecutionException("All attempts have failed.");
             }

@@ -1,0 +1,4 @@
+using RedisLocking;
+
+[assembly: AssemblyFixture(typeof(RedisServerFixture))]
+[assembly: ReadsLockAttributes(AttributePlaces.Messages)]
