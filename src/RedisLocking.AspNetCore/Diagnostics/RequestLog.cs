@@ -174,7 +174,7 @@ internal static partial class RequestLog
     public static partial void IdempotentRequestRejected(this ILogger logger, string route, int statusCode, string lockName);
 
     [LoggerMessage(37, LogLevel.Warning,
-        "Retries of a request to {Route} are rejected because its idempotency lock '{LockName}' has been held for at least {Seconds} seconds. "
+        "Retries of a request to {Route} are blocked because its idempotency lock '{LockName}' has been held for at least {Seconds} seconds. "
         + "If the handler hangs, force-release the lock to cancel it, and add a request timeout. A retry can then run the handler again")]
     public static partial void IdempotencyKeyStuck(this ILogger logger, string route, string lockName, int seconds);
 

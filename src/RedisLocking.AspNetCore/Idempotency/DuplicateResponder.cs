@@ -11,6 +11,8 @@ internal sealed class DuplicateResponder(LockRejections rejections, RequestMetri
     private static readonly RequestError UnacceptableEncoding = new(
         StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
 
+    private static readonly TimeSpan HolderLookupTimeout = TimeSpan.FromSeconds(1);
+
     private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     /// <summary>Replays the stored response if there is one that the client accepts. Otherwise, rejects the request.</summary>
@@ -26,14 +28,33 @@ internal sealed class DuplicateResponder(LockRejections rejections, RequestMetri
         return StoredResponse.SendBodyAsync(context, replayable.Body!.Value);
     }
 
+    /// <summary>Records that a request was aborted while it waited for its key, as happens if the client's timeout is shorter than the wait.</summary>
+    public async Task RecordAbortedWaitAsync(IdempotentEndpoint endpoint, LockName lockName, RequestRecords records, TimeSpan waited)
+    {
+        // Only the records show whether the request waited for another request, or for an unavailable store. A failed read must not replace the abort.
+        using var timeout = new CancellationTokenSource(HolderLookupTimeout, _time);
+        var lookup = records.GetVerdictWithoutLockAsync(prefetched: null, timeout.Token);
+        await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!lookup.IsCompletedSuccessfully)
+            return;
+
+        var verdict = await lookup.ConfigureAwait(false);
+        WarnIfStuck(endpoint, lockName, verdict, waited);
+    }
+
+    private void WarnIfStuck(IdempotentEndpoint endpoint, LockName lockName, Verdict verdict, TimeSpan waited)
+    {
+        if (verdict is not Verdict.Busy { Holder: { } holder })
+            return;
+
+        var shouldWarn = endpoint.StuckKeys.RecordConflict(lockName, holder, waited, _time.GetUtcNow());
+        if (shouldWarn)
+            logger.IdempotencyKeyStuck(endpoint.Tags.Route, lockName.Value, StuckKeyDetector.MinSeconds);
+    }
+
     private async Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, LockName lockName, Verdict verdict)
     {
-        if (verdict is Verdict.Busy { Holder: { } holder })
-        {
-            var shouldWarn = endpoint.StuckKeys.RecordConflict(lockName, holder, endpoint.Policy.Wait, _time.GetUtcNow());
-            if (shouldWarn)
-                logger.IdempotencyKeyStuck(endpoint.Tags.Route, lockName.Value, StuckKeyDetector.MinSeconds);
-        }
+        WarnIfStuck(endpoint, lockName, verdict, endpoint.Policy.Wait);
 
         // Log the status code afterward, because the application's options can change it.
         await WriteRejectionAsync(context, endpoint, verdict).ConfigureAwait(false);

@@ -28,12 +28,14 @@ internal sealed class IdempotencyMiddleware(
     RequestMetrics metrics,
     IOptions<AntiforgeryOptions> antiforgery,
     OutageLog outageLog,
-    ILogger<IdempotencyMiddleware> logger)
+    ILogger<IdempotencyMiddleware> logger,
+    TimeProvider? time = null)
 {
     private static readonly RequestError MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
     private static readonly RequestError InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
 
     private readonly OutageRetry? _responseRetry = ProviderFeatures.From(locks).ResponseRetry;
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     /// <summary>
     /// Gets or sets a value indicating whether this middleware directly wraps the endpoint. If it does, all other middleware, such as the request
@@ -191,7 +193,19 @@ internal sealed class IdempotencyMiddleware(
     {
         var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.LeaseOptions);
-        var (lease, prefetched) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
+        var startedAt = _time.GetTimestamp();
+        ILockLease? lease;
+        AnswerRecord?[]? prefetched;
+        try
+        {
+            (lease, prefetched) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (endpoint.Policy.Wait != TimeSpan.Zero)
+        {
+            await duplicates.RecordAbortedWaitAsync(endpoint, request.Shared.Name, records, _time.GetElapsedTime(startedAt)).ConfigureAwait(false);
+            throw;
+        }
+
         if (lease is null)
         {
             var verdict = await records.GetVerdictWithoutLockAsync(prefetched, cancellationToken).ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal sealed class StuckKeyDetector
     private DateTimeOffset _minuteStart;
     private int _warningsInMinute;
 
-    /// <summary>Records that a duplicate request was rejected. Returns true if the caller must log the warning.</summary>
+    /// <summary>Records that a duplicate request was rejected or stopped waiting. Returns true if the caller must log the warning.</summary>
     /// <param name="lockName">The name of the key's lock.</param>
     /// <param name="holder">The fencing token of the running request, which distinguishes it from previous attempts with the same key.</param>
     /// <param name="waited">How long the duplicate has waited.</param>
@@ -28,8 +28,12 @@ internal sealed class StuckKeyDetector
     {
         lock (_gate)
         {
-            var request = GetOrAdd_NeedsLock((lockName, holder), now);
-            var blockedSeconds = (now - request.FirstConflict).TotalSeconds + waited.TotalSeconds;
+            var request = GetOrAdd_NeedsLock((lockName, holder));
+            var waitStart = now - waited;
+            if (waitStart < request.FirstWaitStart)
+                request.FirstWaitStart = waitStart;
+
+            var blockedSeconds = (now - request.FirstWaitStart).TotalSeconds;
             if (request.IsReported || blockedSeconds < MinSeconds)
                 return false;
 
@@ -38,14 +42,14 @@ internal sealed class StuckKeyDetector
         }
     }
 
-    private BlockingRequest GetOrAdd_NeedsLock((LockName, FencingToken) id, DateTimeOffset now)
+    private BlockingRequest GetOrAdd_NeedsLock((LockName, FencingToken) id)
     {
         if (_requests.TryGetValue(id, out var request))
             return request;
         if (_requests.Count == MaxRequests)
             _requests.Remove(_insertionOrder.Dequeue());
 
-        request = new BlockingRequest(now);
+        request = new BlockingRequest();
         _requests.Add(id, request);
         _insertionOrder.Enqueue(id);
         return request;
@@ -63,9 +67,9 @@ internal sealed class StuckKeyDetector
         return _warningsInMinute <= MaxWarningsPerMinute;
     }
 
-    private sealed class BlockingRequest(DateTimeOffset firstConflict)
+    private sealed class BlockingRequest
     {
-        public DateTimeOffset FirstConflict => firstConflict;
+        public DateTimeOffset FirstWaitStart { get; set; } = DateTimeOffset.MaxValue;
 
         public bool IsReported { get; set; }
     }

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Idempotency;
@@ -63,6 +65,63 @@ public sealed class StuckKeyTests
         app.Logs.Lines.ShouldNotContain(line => line.Text.Contains(Key, StringComparison.Ordinal));
 
         Task<int> PostAsync(string body = "{}") => app.Http.PostAsync("payments", [Key], body).GetStatusAsync();
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 0)]
+    [InlineData(3, 1)]
+    [InlineData(5, 1)]
+    public async Task Slow_request_is_reported_once_after_disconnecting_duplicates_have_waited_for_30_seconds(int duplicateCount, int warningCount)
+    {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var work = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/payments", [Idempotent] () =>
+            {
+                started.SetResult();
+                return work.Task;
+            }),
+            services: services => services.AddSingleton<TimeProvider>(_time));
+        var server = (TestServer)app.Services.GetRequiredService<IServer>();
+        var first = PostAsync(CancellationToken.None);
+        await started.Task;
+        _time.Advance(TimeSpan.FromHours(1));
+
+        for (var count = 1; count <= duplicateCount; count++)
+        {
+            using var clientTimeout = new CancellationTokenSource();
+            var duplicate = PostAsync(clientTimeout.Token);
+            await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count > count, "the duplicate waits");
+            _time.Advance(TimeSpan.FromSeconds(10));
+            await clientTimeout.CancelAsync();
+            (await duplicate).Response.StatusCode.ShouldBe(StatusCodes.Status499ClientClosedRequest);
+        }
+
+        work.SetResult();
+        (await first).Response.StatusCode.ShouldBe(StatusCodes.Status200OK);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(entry => entry.Id).ShouldBe(Enumerable.Repeat(LogEventIds.IdempotencyKeyStuck, warningCount));
+
+        // Unlike a canceled HttpClient call, this completes only after the server has handled the disconnect.
+        Task<HttpContext> PostAsync(CancellationToken aborted) => server.SendAsync(
+            context =>
+            {
+                context.Request.Method = HttpMethods.Post;
+                context.Request.Path = "/payments";
+                context.Request.Headers[KeyHeader.Name] = Key;
+                context.RequestAborted = aborted;
+            },
+            CancellationToken.None);
+    }
+
+    [Fact]
+    public void Waits_of_different_lengths_are_measured_from_the_start_of_the_first()
+    {
+        RecordConflict(holder: 1, TimeSpan.FromSeconds(1)).ShouldBeFalse();
+        _time.Advance(TimeSpan.FromSeconds(28));
+        RecordConflict(holder: 1, TimeSpan.FromSeconds(28)).ShouldBeFalse();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        RecordConflict(holder: 1, TimeSpan.Zero).ShouldBeTrue();
     }
 
     [Theory]
