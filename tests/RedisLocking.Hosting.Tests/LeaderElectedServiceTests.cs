@@ -27,6 +27,21 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Waiting_candidate_logs_the_leader_once_and_then_stops_polling()
+    {
+        var leader = await StartLeaderAsync("staging-1\n");
+        var follower = await StartStandbyAsync("production-1");
+
+        await _time.UntilArmedAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await Eventually.BecomesTrueAsync(() => follower.Log.Count("waiting to lead") > 0, "the follower logged the leader");
+        follower.Log.Count("'billing' before it starts BillingRun. The current leader is 'staging-1'").ShouldBe(1);
+        leader.Log.Count("waiting to lead").ShouldBe(0);
+        _time.ArmedTimers.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Service_of_a_stopping_leader_completes_before_another_instance_leads()
     {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests;
 
@@ -13,7 +14,7 @@ internal sealed class Server : IAsyncDisposable
     {
         Run = work is null ? new BillingRun() : new BillingRun { Work = work };
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Logging.ClearProviders();
+        builder.Services.AddSingleton<ILoggerFactory>(Log);
         builder.Services.AddSingleton(locks).AddSingleton(Run).AddSingleton(time);
         builder.Services.AddLeaderElectedService<BillingRun>("billing", options => options.Value = value);
         builder.Services.AddHealthChecks().AddLeadership("billing");
@@ -21,6 +22,8 @@ internal sealed class Server : IAsyncDisposable
     }
 
     public BillingRun Run { get; }
+
+    public RecordedLog Log { get; } = new(LogLevel.Information);
 
     public IServiceProvider Services => _host.Services;
 

@@ -53,6 +53,9 @@ internal static partial class HostingLog
         EventName = "WaitsForStart")]
     public static partial void StillWaitingForApplicationStart(this ILogger logger, string waiter, TimeSpan waited);
 
+    [LoggerMessage(9, LogLevel.Information, "This instance is waiting to lead '{Election}' before it starts {Service}. The current leader is '{Leader}'")]
+    public static partial void WaitingForLeadership(this ILogger logger, LockName election, string service, string leader);
+
     [LoggerMessage(10, LogLevel.Information, "Job '{Job}' is next due at {Occurrence:u}", EventName = "JobIsDue")]
     public static partial void NextJobOccurrenceScheduled(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
@@ -115,7 +118,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         21,
         LogLevel.Warning,
-        "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they compete for the same runs. If they are different jobs, set "
+        "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they compete for the same runs. If they are separate environments, "
+        + "give each a different KeyPrefix, because they also share locks, elections and stored responses. If they are different jobs, set "
         + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a rename, this is expected once",
         EventName = "JobHasTwoApplications")]
     public static partial void JobApplicationConflict(this ILogger logger, LockName job, string application, string otherApplication);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Diagnostics;
 using RedisLocking.Lifetimes;
 using RedisLocking.Retries;
@@ -79,7 +80,7 @@ internal sealed class LeaderElectedHost(
     {
         try
         {
-            return await election.Value.CampaignAsync(options.Value, stoppingToken).ConfigureAwait(false);
+            return await CampaignAsync(election.Value, stoppingToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is LockUnavailableException || !election.IsCreated)
         {
@@ -88,6 +89,49 @@ internal sealed class LeaderElectedHost(
             logger.CampaignFailed(election.Name, failure.Message, delay);
             await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
             return null;
+        }
+    }
+
+    private async Task<ILeadership> CampaignAsync(IElection candidate, CancellationToken stoppingToken)
+    {
+        using var waiting = new CancellationTokenSource();
+        var campaign = candidate.CampaignAsync(options.Value, stoppingToken);
+
+        // This isn't awaited, so that a slow read never delays a new leader.
+        if (!campaign.IsCompleted)
+            _ = LogLeaderOnceAsync(candidate, waiting.Token);
+        try
+        {
+            return await campaign.ConfigureAwait(false);
+        }
+        finally
+        {
+            await waiting.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Logs the leader that this instance is waiting for, which might belong to another environment or to a crashed process.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The campaign reports failures of the store.")]
+    private async Task LogLeaderOnceAsync(IElection candidate, CancellationToken campaignCompleted)
+    {
+        var backoff = new Backoff();
+        while (!campaignCompleted.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(backoff.GetNextDelay(), Time, campaignCompleted).ConfigureAwait(false);
+                var leader = await candidate.GetLeaderAsync(campaignCompleted).ConfigureAwait(false);
+                if (leader is null || campaignCompleted.IsCancellationRequested)
+                    continue;
+
+                // The value can have 64 KB and contain line breaks.
+                logger.WaitingForLeadership(election.Name, _serviceName, JobSchedulers.Sanitize(leader.Value) ?? "");
+                return;
+            }
+            catch (Exception)
+            {
+                // Read the leader again after a longer delay, unless the campaign has completed.
+            }
         }
     }
 
