@@ -14,7 +14,7 @@ internal static class JobTable
         if (jobs.Count == 0)
             AnsiConsole.WriteLine("no jobs are recorded");
         else
-            AnsiConsole.Write(TextTable.Create(Titles, jobs.Select(GetCells)));
+            AnsiConsole.Write(TextTable.Create(Titles, [.. jobs.Select(GetCells)], unwrappedColumns: 2));
     }
 
     public static void WriteLines(IReadOnlyList<JobView> jobs, TextWriter output)

@@ -13,7 +13,7 @@ internal static class LiveLockTable
             while (true)
             {
                 var locks = await read(cancellationToken).ConfigureAwait(false);
-                live.UpdateTarget(TerminalLockTable.Create(locks, clock.GetUtcNow()).Caption("Press Ctrl+C to exit"));
+                live.UpdateTarget(new Rows(TerminalLockTable.Create(locks, clock.GetUtcNow()), new Text("Press Ctrl+C to exit")));
                 await Task.Delay(interval, clock, cancellationToken).ConfigureAwait(false);
             }
         });

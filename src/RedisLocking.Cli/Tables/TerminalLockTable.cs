@@ -1,6 +1,7 @@
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Values;
 using Spectre.Console;
+using Spectre.Console.Rendering;
 
 namespace RedisLocking.Cli.Tables;
 
@@ -17,8 +18,11 @@ internal static class TerminalLockTable
             AnsiConsole.Write(Create(locks, now));
     }
 
-    public static Table Create(IReadOnlyList<LockView> locks, DateTimeOffset now) =>
-        TextTable.Create(Titles, LockRow.CreateRows(locks, LockRow.FormatHolderForTerminal).Select(row => GetCells(row, now)));
+    public static IRenderable Create(IReadOnlyList<LockView> locks, DateTimeOffset now)
+    {
+        var rows = LockRow.CreateRows(locks, LockRow.FormatHolderForTerminal).Select(row => GetCells(row, now));
+        return TextTable.Create(Titles, [.. rows], unwrappedColumns: 2);
+    }
 
     private static string[] GetCells(LockRow row, DateTimeOffset now) =>
         [row.Lock, row.Type, row.Holder, FormatAge(now - row.Since), row.ExpiresIn, row.Waiters];

@@ -14,7 +14,7 @@ internal static class WaitTable
         if (waits.Count == 0)
             AnsiConsole.WriteLine("no caller waits for a lock while it holds another");
         else
-            AnsiConsole.Write(TextTable.Create(Titles, waits.Select(GetCells)));
+            AnsiConsole.Write(TextTable.Create(Titles, [.. waits.Select(GetCells)], unwrappedColumns: 3));
     }
 
     public static void WriteLines(IReadOnlyList<WaitView> waits, TextWriter output)

@@ -72,9 +72,31 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         (await redis.Server.CliAsync("EXISTS", $"locks:{{prompt {remainingLockCount}}}")).Number.ShouldBe(remainingLockCount);
     }
 
-    private async Task<string> RunInTerminalAsync(string input, params string[] arguments)
+    [Theory]
+    [InlineData("narrow:a")]
+    [InlineData("narrow:nightly invoice export")]
+    [InlineData("idempotency:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef")]
+    public async Task Names_and_states_are_not_split_at_80_columns(string name)
     {
-        var command = "stty cols 120 rows 40; " + string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
+        var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var locks = new RedisLockProvider(options);
+        await locks.Job(name).RegisterAsync();
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", name, "--ttl", "10m", "--owner", "the night shift of the billing team");
+
+        var jobs = await RunInTerminalAsync(columns: 80, "", "jobs", $"'{name}'");
+        var list = await RunInTerminalAsync(columns: 80, "", "list", $"'{name}'");
+
+        jobs.ShouldContain(name);
+        jobs.ShouldContain("not-started");
+        list.ShouldContain(name);
+        list.ShouldContain("mutex");
+    }
+
+    private Task<string> RunInTerminalAsync(string input, params string[] arguments) => RunInTerminalAsync(columns: 120, input, arguments);
+
+    private async Task<string> RunInTerminalAsync(int columns, string input, params string[] arguments)
+    {
+        var command = $"stty cols {columns} rows 40; " + string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
         var script = new Command("script", "-qec", command, "/dev/null") { Input = input, Timeout = TimeSpan.FromMinutes(1) };
         script.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
         script.Environment["REDISLOCK_TIMEOUT"] = "30s";
