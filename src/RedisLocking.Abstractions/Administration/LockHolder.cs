@@ -10,7 +10,8 @@ namespace RedisLocking;
 /// <param name="Since">
 /// The start time of the lease, or null if the lease ID doesn't contain it. For a detached lease, this is the time when it was detached,
 /// according to the store's clock. For other leases, it's the time when the process requested the lock, according to the clock of that
-/// process, so the time spent waiting is included.
+/// process, so the time spent waiting is included. A Redis lock that passes between callers in one process retains its lease ID and this time,
+/// so a busy lock can appear as old as one whose holder hangs.
 /// </param>
 /// <param name="ExpiresIn">The time until the lease expires if it is not renewed, or null if it does not expire.</param>
 public sealed record LockHolder(

@@ -8,6 +8,8 @@ namespace RedisLocking.Cli.Tables;
 /// <summary>Shows locks as a table on a terminal.</summary>
 internal static class TerminalLockTable
 {
+    private const string AgeNote = "'held for' can span consecutive holders in one process, as on a busy lock.";
+
     private static readonly string[] Titles = ["lock", "type", "held by", "held for", "expires in", "waiting"];
 
     public static void Write(IReadOnlyList<LockView> locks, DateTimeOffset now)
@@ -21,7 +23,7 @@ internal static class TerminalLockTable
     public static IRenderable Create(IReadOnlyList<LockView> locks, DateTimeOffset now)
     {
         var rows = LockRow.CreateRows(locks, LockRow.FormatHolderForTerminal).Select(row => GetCells(row, now));
-        return TextTable.Create(Titles, [.. rows], unwrappedColumns: 2);
+        return new Rows(TextTable.Create(Titles, [.. rows], unwrappedColumns: 2), new Text(AgeNote));
     }
 
     private static string[] GetCells(LockRow row, DateTimeOffset now) =>

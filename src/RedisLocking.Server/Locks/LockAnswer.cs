@@ -45,7 +45,7 @@ internal sealed record LockAnswer(
 /// <param name="ProcessId">The ID of that process.</param>
 /// <param name="Detached">Whether the lease belongs to its handle instead of a process. It's true for all leases acquired through the service.</param>
 /// <param name="Mode"><c>read</c> or <c>write</c>. Null for other locks.</param>
-/// <param name="Since">The time when the lock was acquired.</param>
+/// <param name="Since">The time when the lock was acquired. It doesn't change while a busy lock passes between callers in one .NET process.</param>
 /// <param name="ExpiresIn">The time until the lease expires unless it's renewed, in seconds.</param>
 internal sealed record HolderAnswer(
     string LeaseId,

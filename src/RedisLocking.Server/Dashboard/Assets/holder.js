@@ -35,6 +35,8 @@ export function holderText(holder) {
   return notes.length === 0 ? owner : `${owner} (${notes.join("; ")})`;
 }
 
+export const ageNote = "“Held for” can span consecutive holders in one process, so a busy lock can look as old as one whose holder hangs.";
+
 /** The time since the grant. */
 export function ageNodes(holder) {
   if (holder.since === null) return [none];

@@ -1,7 +1,7 @@
 // The holders of one lock as a table.
 import { make, say } from "./dom.js";
 import { many } from "./format.js";
-import { ageNodes, lifetime, ownerNodes, placeNodes } from "./holder.js";
+import { ageNodes, ageNote, lifetime, ownerNodes, placeNodes } from "./holder.js";
 import { nameNodes } from "./names.js";
 import { makeRow, makeTable } from "./table.js";
 
@@ -10,6 +10,7 @@ const columns = [["Owner", "who-cell"], ["Process", "place"], ["Held for", "numb
 export function holdersTable(name) {
   const table = makeTable("Current holders", columns);
   const note = make("p", { className: "quiet" });
+  const footnote = make("p", { className: "footnote quiet", textContent: ageNote });
   let lives = [];
   let shown = null;
 
@@ -31,5 +32,5 @@ export function holdersTable(name) {
   }
 
   table.element.hidden = true;
-  return { element: make("div", {}, table.element, note), show };
+  return { element: make("div", {}, table.element, footnote, note), show };
 }

@@ -7,6 +7,7 @@ import { make, say } from "./dom.js";
 import { emptyState } from "./empty.js";
 import { many, number, time } from "./format.js";
 import { groupsTable } from "./groups.js";
+import { ageNote } from "./holder.js";
 import { lockColumns, makeLockRow } from "./lock-row.js";
 import { listAddress } from "./route.js";
 import { searchForm } from "./search.js";
@@ -23,6 +24,7 @@ export function openLocks(route, { follow, refresh }) {
   const table = makeTable("Held locks", lockColumns, sort => change({ sort }));
   const groups = groupsTable(prefix => listAddress({ ...view, prefix, isGrouped: false }));
   const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
+  const footnote = make("p", { className: "footnote quiet", textContent: ageNote });
   const empty = make("div", { className: "empty" });
   const more = make("button", { type: "button", hidden: true, textContent: "Show more" });
   const search = searchForm(route, change);
@@ -96,7 +98,7 @@ export function openLocks(route, { follow, refresh }) {
 
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: "Held locks" }), search.element),
-    summary, table.element, groups.element, empty, more);
+    summary, table.element, footnote, groups.element, empty, more);
   table.element.hidden = groups.element.hidden = true;
   table.markSort(view.sort);
   return { element, title: "Held locks", prefix: view.prefix, read, take, due: changed, heard: event => event.type !== "refused" && changed(event.name) };

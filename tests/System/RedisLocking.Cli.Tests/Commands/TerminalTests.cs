@@ -17,6 +17,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
         output.ShouldContain("held by");
         output.ShouldContain("held for");
+        output.ShouldContain("can span consecutive holders");
         output.ShouldContain("table:[red]a");
         output.ShouldContain("[o]");
     }
