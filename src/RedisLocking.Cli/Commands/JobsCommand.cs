@@ -13,7 +13,7 @@ internal sealed class JobsCommand
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("jobs", "Lists the scheduled jobs and their states, with failed jobs first") { _prefix };
+        var command = new Command("jobs", "Lists the scheduled jobs and their states, with failed and overdue jobs first") { _prefix };
         host.SetAction(command, (parsed, backend, report) => ListAsync(parsed.GetValue(_prefix) ?? "", backend.Jobs, report));
         return command.WithExamples("redislock jobs", "redislock jobs nightly- --json");
     }
@@ -27,6 +27,10 @@ internal sealed class JobsCommand
             report.WriteJson(jobs, CommandJson.Default.IReadOnlyListJobView);
         else
             JobTable.WriteLines(jobs, report.Output);
+
+        // Programs depend on the columns of piped output, so the summary goes to standard error.
+        foreach (var note in JobTable.Summarize(jobs))
+            report.WriteNote(note);
         return ExitCodes.Success;
     }
 
@@ -43,6 +47,6 @@ internal sealed class JobsCommand
         }
         while (cursor is not null);
 
-        return [.. jobsByName.Values.OrderBy(job => JobStates.GetRank(job.State))];
+        return [.. jobsByName.Values.OrderBy(job => JobStates.GetRank(job.State, job.Overdue is true))];
     }
 }

@@ -31,7 +31,8 @@ internal static class ViewMapper
         job.Status.LastStarted,
         job.Status.Attempts,
         job.Status.LastSuccess,
-        job.Holder is null ? null : MapHolder(job.Holder));
+        job.Holder is null ? null : MapHolder(job.Holder),
+        OverdueJobs.IsOverdue(job));
 
     public static HolderView MapHolder(LockHolder holder) => new(
         holder.LeaseId,

@@ -14,7 +14,7 @@ internal static class JobTable
         if (jobs.Count == 0)
             AnsiConsole.WriteLine("no jobs are recorded");
         else
-            AnsiConsole.Write(TextTable.Create(Titles, [.. jobs.Select(GetCells)], unwrappedColumns: 2));
+            AnsiConsole.Write(TextTable.Create(Titles, [.. jobs.Select(GetTerminalCells)], unwrappedColumns: 2));
     }
 
     public static void WriteLines(IReadOnlyList<JobView> jobs, TextWriter output)
@@ -23,7 +23,17 @@ internal static class JobTable
             output.WriteLine(string.Join('\t', GetCells(job)));
     }
 
+    /// <summary>Returns a line for each overdue job.</summary>
+    public static IEnumerable<string> Summarize(IReadOnlyList<JobView> jobs) =>
+        jobs.Where(job => job.Overdue is true).Select(job => $"job '{new LockName(job.Name)}' is overdue: an occurrence was not started.");
+
     public static string FormatTime(DateTimeOffset? time) => time?.ToString("u", CultureInfo.InvariantCulture) ?? "";
+
+    private static string[] GetTerminalCells(JobView job) => GetCells(job with
+    {
+        State = job.Overdue is true ? $"{job.State}, overdue" : job.State,
+        Schedule = job is { Schedule: not null, Overdue: null } ? $"{job.Schedule}, not checked" : job.Schedule,
+    });
 
     // LockName escapes control characters. A schedule or an owner label can't contain any.
     private static string[] GetCells(JobView job) =>

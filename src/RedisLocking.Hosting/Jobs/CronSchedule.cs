@@ -69,6 +69,10 @@ internal sealed class CronSchedule
     /// <inheritdoc cref="ClockChanges.FindFirstInstance"/>
     public DateTimeOffset? FindFirstInstance(DateTimeOffset time) => _zone.FindFirstInstance(time);
 
+    /// <summary>Determines whether an occurrence is at a daylight saving transition, or is the second instance of a repeated local time.</summary>
+    public bool IsAffectedByClockChange(DateTimeOffset occurrence) =>
+        _zone.GetUtcOffset(occurrence.AddSeconds(-1)) != _zone.GetUtcOffset(occurrence) || FindFirstInstance(occurrence) is not null;
+
     /// <summary>Returns the occurrences after <paramref name="from"/> and no later than <paramref name="to"/>.</summary>
     public IEnumerable<DateTimeOffset> GetOccurrences(DateTimeOffset from, DateTimeOffset to)
     {

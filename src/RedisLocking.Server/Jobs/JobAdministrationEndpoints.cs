@@ -17,7 +17,7 @@ internal static class JobAdministrationEndpoints
         routes.MapGet("/jobs", ListAsync).WithName("listJobs").RequireAuthorization(Scopes.Read)
             .WithMetadata(new QueryNames("prefix", "cursor", "size"), NameHeaderMatcherPolicy.WithoutName)
             .WithSummary("Lists the jobs and their states.")
-            .WithDescription("Each page starts with its failed jobs. A page can be empty even if more pages follow, so continue until `next` is null.")
+            .WithDescription("Each page starts with its failed and overdue jobs. A page can be empty even if more follow, so continue until `next` is null.")
             .Produces<JobPageResponse>().ProducesProblems(StatusCodes.Status400BadRequest);
         routes.MapPost("/job-retries/{**name}", RetryAsync).WithName("retryJob").RequireAuthorization(Scopes.Admin)
             .WithSummary("Allows one more attempt for an abandoned occurrence.")
@@ -36,7 +36,8 @@ internal static class JobAdministrationEndpoints
             var storeCursor = cursors.Unprotect(cursor, context.User);
             var page = await administration.ListJobsAsync(prefix ?? "", storeCursor, size, context.RequestAborted);
             var visible = page.Jobs.Where(job => context.User.CanAccess(job.Name.Value)).Select(JobSummary.From);
-            return new JobPageResponse([.. visible], cursors.Protect(page.Next, context.User));
+            var ordered = visible.OrderBy(job => JobStates.GetRank(job.State, job.Overdue is true));
+            return new JobPageResponse([.. ordered], cursors.Protect(page.Next, context.User));
         });
 
     private static async Task<IResult> RetryAsync(HttpContext context, RequestedLock requested, ILockAdministration administration, ILoggerFactory loggers)

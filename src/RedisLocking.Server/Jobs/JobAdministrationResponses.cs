@@ -6,7 +6,7 @@ using RedisLocking.Server.Locks;
 namespace RedisLocking.Server.Jobs;
 
 /// <summary>A page of jobs.</summary>
-/// <param name="Jobs">The jobs of this page, with the failed ones first. The list can be empty even if more pages follow.</param>
+/// <param name="Jobs">The jobs of this page, with the failed and overdue ones first. The list can be empty even if more pages follow.</param>
 /// <param name="Next">The cursor of the next page. Null for the last page.</param>
 internal sealed record JobPageResponse(IReadOnlyList<JobSummary> Jobs, string? Next);
 
@@ -18,6 +18,7 @@ internal sealed record JobPageResponse(IReadOnlyList<JobSummary> Jobs, string? N
 /// <param name="Attempts">The number of attempts for that occurrence, including one that is running.</param>
 /// <param name="LastSuccess">The time when an occurrence was last completed. Null if none was.</param>
 /// <param name="Holder">The holder of the job's mutex. Null if it's free.</param>
+/// <param name="Overdue">Whether the schedule had an occurrence that nothing started within the grace time. Null if that can't be determined.</param>
 internal sealed record JobSummary(
     string Name,
     [property: AllowedValues(JobStates.Abandoned, JobStates.Unknown, JobStates.Retrying, JobStates.Running, JobStates.Succeeded, JobStates.NotStarted)]
@@ -26,7 +27,8 @@ internal sealed record JobSummary(
     DateTimeOffset? LastStarted,
     int Attempts,
     DateTimeOffset? LastSuccess,
-    HolderAnswer? Holder)
+    HolderAnswer? Holder,
+    bool? Overdue = null)
 {
     public static JobSummary From(JobInfo job) => new(
         job.Name.Value,
@@ -35,7 +37,8 @@ internal sealed record JobSummary(
         job.Status.LastStarted,
         job.Status.Attempts,
         job.Status.LastSuccess,
-        job.Holder is null ? null : HolderAnswer.From([job.Holder])[0]);
+        job.Holder is null ? null : HolderAnswer.From([job.Holder])[0],
+        OverdueJobs.IsOverdue(job));
 }
 
 /// <summary>An accepted retry.</summary>

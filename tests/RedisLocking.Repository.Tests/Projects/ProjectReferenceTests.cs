@@ -25,7 +25,7 @@ public sealed class ProjectReferenceTests
         ["RedisLocking.Server"] =
         [
             "RedisLocking", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core",
-            "RedisLocking.Abstractions",
+            "RedisLocking.Hosting", "RedisLocking.Abstractions",
         ],
         ["RedisLocking.Cli"] =
         [

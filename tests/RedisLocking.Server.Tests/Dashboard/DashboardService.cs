@@ -39,6 +39,10 @@ internal sealed class DashboardService : IAsyncDisposable
     /// <summary>Starts an in-memory service without API keys.</summary>
     public static async Task<DashboardService> StartAnonymousAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
 
+    /// <summary>Starts an in-memory service without API keys that lists the locks and jobs of another provider.</summary>
+    public static async Task<DashboardService> StartAnonymousAsync(ILockAdministration administration) =>
+        new(await TestService.StartAsync("Development", [], services => services.AddSingleton(administration)), key: null);
+
     /// <summary>Starts a service on Redis without API keys.</summary>
     public static async Task<DashboardService> StartAnonymousAsync(RedisServer redis, params string[] settings) =>
         new(await TestService.StartAsync(redis, settings), key: null);

@@ -49,6 +49,41 @@ public sealed class JobsPageTests(DashboardBrowser browser)
     }
 
     [Fact]
+    public async Task Job_becomes_overdue_when_its_instances_stop_and_recovers_when_one_returns()
+    {
+        var monday = FailedJob.Occurrence;
+        var time = new ManualTime(monday);
+        await using var locks = new InMemoryLockProvider(timeProvider: time);
+        await using var service = await DashboardService.StartAnonymousAsync(locks.Administration);
+        var weekly = locks.Job("archive", new() { Scheduler = new("Shop") { Schedule = "0 2 * * MON (UTC)" } });
+        await weekly.RunOnceAsync(monday, (_, _) => Task.CompletedTask);
+        using var first = await StartInstanceAsync(locks, time, runs: [], "@hourly");
+        using var second = await StartInstanceAsync(locks, time, runs: [], "@hourly");
+
+        await browser.VisitAsync(service, async page =>
+        {
+            var states = page.Page.Locator("tbody .job-state");
+            var summary = page.Page.Locator(".summary");
+            await Expect(states).ToHaveTextAsync(["succeeded", "not started"]);
+            await time.UntilArmedAsync(2);
+            time.Advance(TimeSpan.FromHours(1));
+            await Expect(states).ToHaveTextAsync(["succeeded", "succeeded"]);
+
+            await Task.WhenAll(first.StopAsync(), second.StopAsync());
+            time.Advance(TimeSpan.FromHours(32));
+            await Expect(states).ToHaveTextAsync(["succeeded overdue", "succeeded"]);
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["invoice-export", "archive"]);
+            await Expect(summary).ToContainTextAsync("2 jobs, 0 abandoned, 1 overdue.");
+            (await service.Http.GetAsync("/v1/jobs"))["jobs"].ShouldStartWith("""[{"name":"invoice-export","state":"succeeded",""");
+
+            using var returned = await StartInstanceAsync(locks, time, runs: [], "@hourly");
+            await Expect(states).ToHaveTextAsync(["succeeded", "succeeded"]);
+            await Expect(summary).ToContainTextAsync("0 overdue.");
+            await returned.StopAsync();
+        }, "#/jobs");
+    }
+
+    [Fact]
     public async Task Jobs_page_escapes_markup_fits_a_phone_screen_and_offers_no_retry_to_a_reader()
     {
         const string markup = "<img src=x>";
@@ -63,10 +98,10 @@ public sealed class JobsPageTests(DashboardBrowser browser)
         }, "#/jobs", new() { ViewportSize = new() { Width = 320, Height = 700 } });
     }
 
-    private static async Task<IHost> StartInstanceAsync(ILockProvider locks, TimeProvider time, ConcurrentQueue<JobRun> runs)
+    private static async Task<IHost> StartInstanceAsync(ILockProvider locks, TimeProvider time, ConcurrentQueue<JobRun> runs, string? cron = null)
     {
         // The schedule follows the Redis clock, so select a time of day that isn't due during the test.
-        var cron = FormattableString.Invariant($"30 {DateTimeOffset.UtcNow.AddHours(12).Hour} * * *");
+        cron ??= FormattableString.Invariant($"30 {DateTimeOffset.UtcNow.AddHours(12).Hour} * * *");
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "Shop" });
         builder.Services.AddSingleton(locks).AddSingleton(time).AddSingleton(runs);
         builder.Services.AddCronJob<Export>("invoice-export", cron, job => job.MaxAttempts = 1);

@@ -44,8 +44,13 @@ internal static class JobStates
         _ => Unknown,
     };
 
-    /// <summary>Returns a sort key that places failed jobs first.</summary>
-    public static int GetRank(string state) => Array.IndexOf(FailedFirst, state);
+    /// <summary>Returns a sort key that places abandoned and overdue jobs first, followed by other failed jobs.</summary>
+    public static int GetRank(string state, bool isOverdue = false)
+    {
+        var rank = Array.IndexOf(FailedFirst, state);
+        var needsOperator = isOverdue || state == Abandoned;
+        return needsOperator ? rank : rank + FailedFirst.Length;
+    }
 
     public static IReadOnlyList<JobInfo> OrderFailedFirst(IEnumerable<JobInfo> jobs) =>
         [.. jobs.OrderBy(job => GetRank(Format(job.State))).ThenBy(job => job.Name.Value, StringComparer.Ordinal)];

@@ -2,7 +2,7 @@
 import { retryJob } from "./api.js";
 import { make, say } from "./dom.js";
 import { many, none, number, time } from "./format.js";
-import { ownerNodes, placeNodes } from "./holder.js";
+import { badge, ownerNodes, placeNodes } from "./holder.js";
 import { JobScan } from "./job-scan.js";
 import { nameNodes, plainName } from "./names.js";
 import { lockAddress } from "./route.js";
@@ -20,7 +20,7 @@ const retryNote = "An instance that hosts the job with AddCronJob starts it with
 
 export function openJobs(route, { isAdministrator, refresh }) {
   const scan = new JobScan();
-  const table = makeTable("Jobs, failed ones first", columns);
+  const table = makeTable("Jobs, failed and overdue ones first", columns);
   const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
   const result = make("p", { className: "result", role: "status", tabIndex: -1, hidden: true });
   let rows = new Map();
@@ -74,15 +74,23 @@ export function openJobs(route, { isAdministrator, refresh }) {
 }
 
 function compareJobs(left, right) {
-  return failedFirst.indexOf(left.state) - failedFirst.indexOf(right.state) || left.name.localeCompare(right.name, "en", { numeric: true });
+  return getRank(left) - getRank(right) || left.name.localeCompare(right.name, "en", { numeric: true });
+}
+
+function getRank(job) {
+  const rank = failedFirst.indexOf(job.state);
+  const needsOperator = job.overdue || job.state === "abandoned";
+  return needsOperator ? rank : rank + failedFirst.length;
 }
 
 function summarize(jobs, completedAt) {
   const abandonedCount = jobs.filter(job => job.state === "abandoned").length;
-  const sentences = [`${many(jobs.length, "job")}, ${number(abandonedCount)} abandoned.`];
+  const overdueCount = jobs.filter(job => job.overdue).length;
+  const sentences = [`${many(jobs.length, "job")}, ${number(abandonedCount)} abandoned, ${number(overdueCount)} overdue.`];
   if (jobs.length > maxRows) sentences.push(`The first ${number(maxRows)} are shown.`);
   sentences.push(completedAt === null ? "The list is incomplete, because Redis is still being scanned." : `Read at ${time(completedAt)}.`);
   sentences.push("Times are in your time zone.");
+  if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started.");
   if (jobs.some(job => job.state === "unknown")) {
     sentences.push("An unknown state means that the occurrence is incomplete, and an older version didn't record its attempt limit.");
   }
@@ -92,13 +100,24 @@ function summarize(jobs, completedAt) {
 function createCells(job, actions) {
   return [
     [make("a", { href: lockAddress(job.name) }, make("bdi", {}, ...nameNodes(job.name)))],
-    [make("span", { className: `event ${job.state}`, textContent: job.state.replace("-", " ") }), ...actions],
-    [job.schedule === null ? none : make("bdi", {}, ...nameNodes(job.schedule))],
+    [...createState(job), ...actions],
+    createSchedule(job),
     [createTime(job.lastStarted)],
     [number(job.attempts)],
     [createTime(job.lastSuccess)],
     [job.holder === null ? none : make("span", { className: "who" }, ...ownerNodes(job.holder), ...placeNodes(job.holder))],
   ];
+}
+
+function createState(job) {
+  const state = make("span", { className: `event ${job.state}`, textContent: job.state.replace("-", " ") });
+  return job.overdue ? [state, " ", make("span", { className: "badge overdue", textContent: "overdue" })] : [state];
+}
+
+function createSchedule(job) {
+  if (job.schedule === null) return [none];
+  const schedule = make("bdi", {}, ...nameNodes(job.schedule));
+  return typeof job.overdue === "boolean" ? [schedule] : [schedule, " ", badge("not checked")];
 }
 
 function createTime(value) {

@@ -28,12 +28,38 @@ public sealed class JobsTests
         (await RunAsync("jobs")).Output.ShouldBe("z&/\\u001B[2J\tabandoned\t@daily\t2024-01-01 02:00:00Z\t1\t\t\na\tnot-started\t\t\t0\t\t\n");
         (await RunAsync("retry", name)).ExitCode.ShouldBe(0);
         var listed = JsonDocument.Parse((await RunAsync("jobs", "z&", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
-        listed.EnumerateObject().Select(field => field.Name).ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder"]);
+        listed.EnumerateObject().Select(field => field.Name)
+            .ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder", "overdue"]);
         listed.GetProperty("state").GetString().ShouldBe("retrying");
         (await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
 
         var rejected = await RunAsync("retry", name);
         rejected.ExitCode.ShouldBe(1);
         rejected.Error.ShouldContain("already complete");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Overdue_job_is_listed_first_and_reported_without_changing_the_piped_columns(bool usesService)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = usesService ? await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}") : null;
+        Task<Redislock.Result> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
+        var options = new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var locks = new RedisLockProvider(options);
+        var daily = new JobOptions { Scheduler = new("Shop") { Schedule = "@daily (UTC)" } };
+        await locks.Job("healthy", daily).RecordSchedulerAsync(DateTimeOffset.UtcNow);
+        await locks.Job("manual").RegisterAsync();
+        await locks.Job("stopped", daily).RecordSchedulerAsync(Monday);
+
+        var piped = await RunAsync("jobs");
+        var json = await RunAsync("jobs", "--json");
+
+        piped.ExitCode.ShouldBe(0);
+        piped.Output.ShouldStartWith("stopped\tnot-started\t@daily (UTC)\t\t0\t\t\n");
+        piped.Error.ShouldBe("redislock: job 'stopped' is overdue: an occurrence was not started.\n");
+        JsonDocument.Parse(json.Output).RootElement.EnumerateArray().Select(job => job.GetProperty("overdue").GetRawText()).ShouldBe(["true", "false", "null"]);
+        json.Error.ShouldBeEmpty();
     }
 }
