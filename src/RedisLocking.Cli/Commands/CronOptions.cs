@@ -56,9 +56,9 @@ internal sealed class CronOptions
         }
     }
 
-    /// <summary>Reads the job options. Returns null if <c>--cron</c> isn't specified.</summary>
-    /// <exception cref="CommandException">A value is invalid, or no occurrence is due.</exception>
-    public JobRequest? Read(ParseResult parsed, IReadOnlyList<string> command, DateTimeOffset now)
+    /// <summary>Reads the job options. Returns null if <c>--cron</c> isn't specified. The job record is read only if no occurrence is due.</summary>
+    /// <exception cref="CommandException">A value is invalid, or no occurrence is due or has a requested retry.</exception>
+    public async Task<JobRequest?> ReadAsync(ParseResult parsed, IReadOnlyList<string> command, DateTimeOffset now, Func<Task<JobStatus>> readRecord)
     {
         var zone = parsed.GetValue(_zone);
         var attempts = parsed.GetValue(_attempts);
@@ -76,7 +76,25 @@ internal sealed class CronOptions
 
         var crontab = new Crontab(cron, zone ?? DefaultZone);
         var scheduler = CreateScheduler(application ?? GetDefaultApplication(command)) with { Schedule = crontab.Text };
-        return new JobRequest(crontab.GetOccurrence(now), attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
+        var occurrence = crontab.FindOccurrence(now);
+        occurrence ??= await GetRequestedRetryAsync(crontab, now, readRecord).ConfigureAwait(false);
+        return new JobRequest(occurrence, attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
+    }
+
+    // A mistimed start is a usage error even during an outage, so that its exit code doesn't depend on the store.
+    private static async Task<Occurrence> GetRequestedRetryAsync(Crontab crontab, DateTimeOffset now, Func<Task<JobStatus>> readRecord)
+    {
+        JobStatus status;
+        try
+        {
+            status = await readRecord().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or CommandException)
+        {
+            throw CommandException.Usage($"{crontab.DescribeMistimedStart(now)} It is unknown whether a retry was requested: {failure.Message}");
+        }
+
+        return crontab.FindRequestedRetry(status) ?? throw CommandException.Usage(crontab.DescribeMistimedStart(now));
     }
 
     // The arguments can contain a secret, so only a short hash is stored. The directory is included, because "./cleanup.sh" depends on it.

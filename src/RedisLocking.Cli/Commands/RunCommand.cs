@@ -2,6 +2,7 @@ using System.CommandLine;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Running;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Commands;
 
@@ -32,9 +33,10 @@ internal sealed class RunCommand
         if (OperatingSystem.IsWindows())
             throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
+        var job = await _cronOptions.ReadAsync(parsed, _commandOptions.GetCommandLine(parsed), clock.GetUtcNow(), ReadJobRecordAsync).ConfigureAwait(false);
+
         // By default, a cron job waits for the lock for one interval of its schedule, after which cron starts another redislock process. Otherwise, waiting
         // processes would accumulate while the job hangs.
-        var job = _cronOptions.Read(parsed, _commandOptions.GetCommandLine(parsed), clock.GetUtcNow());
         var request = _commandOptions.Read(parsed, _ => _lockOptions.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)
             CronOptions.ValidateLock(request.Lock);
@@ -47,5 +49,7 @@ internal sealed class RunCommand
 
         using var scheduled = new ScheduledRun(backend, request, job, report, clock);
         return await scheduled.RunAsync().ConfigureAwait(false);
+
+        Task<JobStatus> ReadJobRecordAsync() => backend.Jobs.ReadAsync(_lockOptions.Read(parsed, defaultWait: TimeSpan.Zero).Name, CancellationToken.None);
     }
 }

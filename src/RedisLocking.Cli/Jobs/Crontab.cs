@@ -53,21 +53,27 @@ internal sealed class Crontab
     /// Returns the occurrence that has just passed or is about to occur. Cron uses the clock of its host, so the local clock identifies the right
     /// occurrence even if it's wrong.
     /// </summary>
-    /// <exception cref="CommandException">No occurrence is due.</exception>
-    public Occurrence GetOccurrence(DateTimeOffset now)
+    /// <returns>The occurrence, or null if none is due.</returns>
+    public Occurrence? FindOccurrence(DateTimeOffset now)
     {
         var found = FindDue(now) ?? FindDueInRepeatedHour(now);
-        if (found is not { } due)
-        {
-            throw CommandException.Usage(string.Create(
-                CultureInfo.InvariantCulture,
-                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
-                + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late. "
-                + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now."));
-        }
-
-        return new Occurrence(due, GetNextAfter(due) - due);
+        return found is { } due ? CreateOccurrence(due) : null;
     }
+
+    /// <summary>Returns the occurrence for which an operator has requested a retry, or null if there is none in this schedule.</summary>
+    public Occurrence? FindRequestedRetry(JobStatus status)
+    {
+        if (status is not { IsRetryRequested: true, LastStarted: { } due })
+            return null;
+        return _schedules.Any(schedule => schedule.Contains(due)) ? CreateOccurrence(due) : null;
+    }
+
+    /// <summary>Returns the error message for a start at a time when no occurrence is due.</summary>
+    public string DescribeMistimedStart(DateTimeOffset now) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
+        + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late, except after 'redislock retry'. "
+        + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now.");
 
     /// <summary>
     /// Returns one schedule for each day field if both are restricted, and otherwise null. For example, <c>0 2 1 * MON</c> becomes <c>0 2 1 * *</c> and
@@ -121,6 +127,8 @@ internal sealed class Crontab
         var isEarly = next - now <= earlyWindow;
         return isEarly ? next : justPassed;
     }
+
+    private Occurrence CreateOccurrence(DateTimeOffset due) => new(due, GetNextAfter(due) - due);
 
     private DateTimeOffset GetNextAfter(DateTimeOffset time) => _schedules.Min(candidate => candidate.GetNext(time));
 }

@@ -17,8 +17,14 @@ internal sealed record JobAnswer(
     string Name, DateTimeOffset Now, DateTimeOffset? LastStarted, int Attempts, DateTimeOffset? LastCompleted, DateTimeOffset? LastSuccess,
     SchedulerAnswer? StartedBy)
 {
+    /// <summary>Whether an operator has allowed another attempt for the latest occurrence, and that attempt hasn't started yet.</summary>
+    public bool IsRetryRequested { get; init; }
+
     public static JobAnswer From(LockName name, JobStatus status) =>
-        new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.From(status.StartedBy));
+        new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.From(status.StartedBy))
+        {
+            IsRetryRequested = status.IsRetryRequested,
+        };
 }
 
 /// <summary>The application that starts a job, and its schedule.</summary>

@@ -24,7 +24,7 @@ public sealed class CrontabOracleTests
                     var isSampled = index % stride == 0 || IsNearChange(oracle, due);
                     if (!isSampled)
                         continue;
-                    var found = crontab.GetOccurrence(due.AddSeconds(1.5));
+                    var found = crontab.FindOccurrence(due.AddSeconds(1.5)).ShouldNotBeNull();
                     var untilNext = expected[index + 1] - due;
                     if (found != new Occurrence(due, untilNext))
                         Assert.Fail($"{schedule.Expression} in {oracle.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");

@@ -1,6 +1,5 @@
 using System.Globalization;
 using RedisLocking.Cli.Jobs;
-using RedisLocking.Cli.Output;
 
 namespace RedisLocking.Cli.Tests.Jobs;
 
@@ -45,8 +44,10 @@ public sealed class CrontabTests
     [InlineData("2027-01-05 01:30:00")]
     [InlineData("2027-01-05 02:30:00")]
     public void Start_far_from_any_occurrence_is_rejected(string now) =>
-        Should.Throw<CommandException>(() => GetOccurrence("0 2 * * *", "UTC", now)).Message.ShouldStartWith("'0 2 * * *' in the time zone UTC is not due");
+        FindOccurrence("0 2 * * *", "UTC", now).ShouldBeNull();
 
-    private static Occurrence GetOccurrence(string expression, string zone, string now) =>
-        new Crontab(expression, zone).GetOccurrence(DateTimeOffset.Parse(now, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
+    private static Occurrence GetOccurrence(string expression, string zone, string now) => FindOccurrence(expression, zone, now).ShouldNotBeNull();
+
+    private static Occurrence? FindOccurrence(string expression, string zone, string now) =>
+        new Crontab(expression, zone).FindOccurrence(DateTimeOffset.Parse(now, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
 }
