@@ -16,6 +16,8 @@ ARG STACKEXCHANGE_REDIS_VERSION=
 RUN dotnet publish src/RedisLocking.Server --configuration Release --output /application --use-current-runtime \
       --no-self-contained -p:UseAppHost=false -p:PublishReadyToRun=true -p:RunAnalyzers=false \
       ${STACKEXCHANGE_REDIS_VERSION:+-p:StackExchangeRedisVersion=$STACKEXCHANGE_REDIS_VERSION}
+# A custom SDK image might have no time zones to copy.
+RUN mkdir -p /usr/share/zoneinfo
 
 FROM ${RUNTIME_IMAGE}
 ARG VERSION=0.9.0
@@ -29,6 +31,8 @@ LABEL org.opencontainers.image.title="redis-locking-server" \
 ENV ASPNETCORE_HTTP_PORTS=8080 \
     DOTNET_EnableDiagnostics=0
 WORKDIR /application
+# The Alpine runtime image has no time zones, which the service needs to detect overdue jobs.
+COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /application .
 USER $APP_UID
 EXPOSE 8080

@@ -11,9 +11,9 @@ public sealed partial class DockerfileTests(ChartTools tools)
         .Split("\nFROM ")[^1].Split('\n');
 
     [Fact]
-    public void Image_adds_only_the_service_to_the_runtime_image() =>
+    public void Image_adds_only_the_service_and_time_zones_to_the_runtime_image() =>
         FinalStage.Where(line => line.StartsWith("RUN", StringComparison.Ordinal) || line.StartsWith("COPY", StringComparison.Ordinal))
-            .ShouldBe(["COPY --from=build /application ."]);
+            .ShouldBe(["COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo", "COPY --from=build /application ."]);
 
     [Fact]
     public void Image_runs_the_service_as_a_non_root_user()
