@@ -8,13 +8,13 @@ namespace DocumentEditor;
 public static class EditorServices
 {
     /// <summary>Adds the sample's services. Locks use Redis if <c>ConnectionStrings:Redis</c> is set, and are otherwise in memory.</summary>
-    public static async Task AddDocumentEditorAsync(this IHostApplicationBuilder builder)
+    public static void AddDocumentEditor(this IHostApplicationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().AddPrefix("locks"));
-        var usesRedis = await builder.AddRedisIfConfiguredAsync();
-        if (!usesRedis)
+        var keySpace = new KeySpace(builder.Configuration["KeySpace"]);
+        builder.AddRedisLocks(configure: options => options.KeyPrefix = keySpace.AddPrefix("locks"));
+        if (string.IsNullOrEmpty(builder.Configuration.GetConnectionString("Redis")))
             services.AddInMemoryLocking();
 
         services.AddOptions<EditorOptions>().BindConfiguration("Editor")

@@ -4,7 +4,7 @@ using DocumentEditor.Editing;
 using DocumentEditor.SignIn;
 
 var builder = WebApplication.CreateBuilder(args);
-await builder.AddDocumentEditorAsync();
+builder.AddDocumentEditor();
 
 var app = builder.Build();
 app.UseExceptionHandler();

@@ -4,7 +4,7 @@ namespace Samples.Storage;
 
 public static class SampleStorage
 {
-    /// <summary>Registers the connection in <c>ConnectionStrings:Redis</c> for both the locks and the sample's data.</summary>
+    /// <summary>Registers a connection to <c>ConnectionStrings:Redis</c> for the sample's data. The locks use a separate, library-managed client.</summary>
     /// <returns>false if the setting is empty, in which case the sample stores everything in memory.</returns>
     public static async Task<bool> AddRedisIfConfiguredAsync(this IHostApplicationBuilder builder)
     {

@@ -14,7 +14,7 @@ public static class RegistrationServices
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
-        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().AddPrefix("locks"));
+        builder.AddRedisLocks(configure: options => options.KeyPrefix = builder.KeySpace().AddPrefix("locks"));
         services.Configure<LockingOptions>(locking => locking.OnRejected = (rejected, _) => Problems.CustomizeRejection(rejected));
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
