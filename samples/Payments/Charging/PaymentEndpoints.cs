@@ -1,0 +1,63 @@
+using System.Security.Claims;
+using Microsoft.EntityFrameworkCore;
+using Payments.Orders;
+
+namespace Payments.Charging;
+
+public sealed record PayRequest(string? PaymentMethod);
+
+public static class PaymentEndpoints
+{
+    public static void MapPayments(this IEndpointRouteBuilder app)
+    {
+        app.MapPost("/orders/{id}/pay", PayAsync).RequireAuthorization();
+        app.MapPost("/webhook", ReceiveWebhookAsync).AllowAnonymous();
+    }
+
+    #region payment-endpoint
+    private static async Task<IResult> PayAsync(
+        Guid id, PayRequest request, ClaimsPrincipal user,
+        OrdersDb db, OrderLock orderLock, Checkout checkout, ILogger<Checkout> logger, CancellationToken ct)
+    {
+        var customer = user.GetCustomerId();
+        if (!await db.Orders.AnyAsync(o => o.Id == id && o.Customer == customer, ct))
+            return Results.NotFound();
+        if (string.IsNullOrWhiteSpace(request.PaymentMethod))
+            return Results.Problem("A payment method is required.", statusCode: 400);
+
+        try
+        {
+            var order = await orderLock.RunAsync(id, order => checkout.PayAsync(order, request.PaymentMethod), ct);
+            return order switch
+            {
+                { Status: OrderStatus.Paid } => Results.Ok(OrderResponse.From(order)),
+                { Status: OrderStatus.Expired } => Results.Problem("The order has expired.", statusCode: 410),
+                { OpenAttempt.Status: AttemptStatus.Pending } => Results.Accepted($"/orders/{id}", OrderResponse.From(order)),
+                { OpenAttempt.Status: AttemptStatus.Unknown } => UnknownOutcome(),
+                _ => Results.Problem("The payment was declined.", statusCode: 402),
+            };
+        }
+        catch (ProviderException exception)
+        {
+            logger.LogInformation(exception, "The payment of order {OrderId} has no result yet.", id);
+            return UnknownOutcome();
+        }
+
+        static IResult UnknownOutcome() => Results.Problem("The payment has no result yet. Try again.", statusCode: 503);
+    }
+    #endregion
+
+    #region payment-webhook
+    private static async Task<IResult> ReceiveWebhookAsync(
+        HttpRequest request, IPaymentProvider provider, OrderLock orderLock, Checkout checkout, CancellationToken ct)
+    {
+        var webhook = await provider.ReadWebhookAsync(request);
+        if (webhook is null)
+            return Results.BadRequest();
+
+        if (webhook.Charge is { } charge)
+            await orderLock.RunAsync(charge.OrderId, order => checkout.RecordAsync(order, charge), ct);
+        return Results.Ok();
+    }
+    #endregion
+}

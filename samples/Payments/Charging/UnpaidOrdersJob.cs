@@ -1,0 +1,51 @@
+using Microsoft.EntityFrameworkCore;
+using Payments.Orders;
+using RedisLocking.Jobs;
+
+namespace Payments.Charging;
+
+/// <summary>Records the results that neither a retry nor a webhook has delivered, and releases the stock of expired orders.</summary>
+public sealed class UnpaidOrdersJob(OrdersDb db, OrderLock orderLock, Checkout checkout, TimeProvider time, ILogger<UnpaidOrdersJob> logger) : ICronJob
+{
+    private DateTime Now => time.GetUtcNow().UtcDateTime;
+
+    public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        var orderIds = await db.Orders
+            .Where(o => o.Status == OrderStatus.Unpaid && (o.ReservedUntil < Now || o.Attempts.Any()))
+            .OrderBy(o => o.ReservedUntil)
+            .Select(o => o.Id)
+            .ToListAsync(cancellationToken);
+
+        foreach (var orderId in orderIds)
+        {
+            try
+            {
+                await orderLock.RunAsync(orderId, ReconcileOrExpireAsync, cancellationToken);
+            }
+            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                // One failing order must not block the others, so discard its changes and continue.
+                db.ChangeTracker.Clear();
+                logger.LogWarning(exception, "Could not check order {OrderId}. The next run will retry it.", orderId);
+            }
+        }
+    }
+
+    #region payment-expiry
+    private async Task ReconcileOrExpireAsync(Order order)
+    {
+        await checkout.ReconcileAsync(order);
+
+        // An order with an open attempt keeps its item, because its card might be charged.
+        if (!order.AwaitsCustomer || Now < order.ReservedUntil)
+            return;
+
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        order.Status = OrderStatus.Expired;
+        await db.SaveChangesAsync();
+        await db.Products.Where(p => p.Id == order.ProductId).ExecuteUpdateAsync(set => set.SetProperty(p => p.Stock, p => p.Stock + 1));
+        await transaction.CommitAsync();
+    }
+    #endregion
+}
