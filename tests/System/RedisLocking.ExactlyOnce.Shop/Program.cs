@@ -1,10 +1,10 @@
 using RedisLocking.ExactlyOnce.Shop;
 
-// Registers users in a database that has no unique index, or charges orders if a gateway is specified. The tests run it as a separate process.
+// Registers users in a database that has no unique index, or charges orders if a provider is specified. The tests run it as a separate process.
 var builder = WebApplication.CreateSlimBuilder(args);
-if (builder.Configuration["Gateway"] is { } gateway)
+if (builder.Configuration["Provider"] is { } provider)
 {
-    await PaymentShop.RunAsync(builder, new Uri(gateway));
+    await PaymentShop.RunAsync(builder, new Uri(provider));
     return;
 }
 

@@ -1,49 +1,46 @@
 using MediatR;
 using Microsoft.EntityFrameworkCore;
+using Payments;
+using Payments.Charging;
+using Payments.Orders;
+using Payments.Simulation;
 
 namespace RedisLocking.ExactlyOnce.Shop;
 
-/// <summary>Runs the recipe of docs/web/payments.md, and a naive handler for comparison.</summary>
+/// <summary>Runs the payment endpoint of samples/Payments with stop points, and a naive handler for comparison.</summary>
 internal static class PaymentShop
 {
-    public static async Task RunAsync(WebApplicationBuilder builder, Uri gateway)
+    public static async Task RunAsync(WebApplicationBuilder builder, Uri providerAddress)
     {
-        #region payment-services
-        builder.AddRedisLocks();
-        builder.AddFence<ShopDb>();
-        builder.Services.AddScoped<Checkout>();
-        #endregion
-
+        builder.AddShop();
+        builder.Services.AddSimulatedSignIn();
         builder.Services.AddScoped<RequestStop>();
         builder.Services.AddScoped<NaivePayOrderHandler>();
-        builder.Services.AddHttpClient<IPaymentGateway, PaymentGateway>(http => http.BaseAddress = gateway);
-        builder.Services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<PayOrder>());
-        builder.Services.AddDbContext<ShopDb>((provider, options) => options
+        builder.Services.AddHttpClient<IPaymentProvider, ProviderClient>(http => http.BaseAddress = providerAddress);
+        builder.Services.AddMediatR(mediator =>
+        {
+            mediator.RegisterServicesFromAssemblyContaining<NaivePayOrder>();
+            mediator.TypeEvaluator = type => type == typeof(NaivePayOrderHandler); // The other handlers need the database of the registrations.
+        });
+        builder.Services.AddDbContext<OrdersDb>((provider, options) => options
             .UseNpgsql(builder.Configuration.GetConnectionString("Shop"))
             .AddInterceptors(new PaymentStopInterceptor(provider.GetRequiredService<RequestStop>())));
 
         var app = builder.Build();
         await using (var scope = app.Services.CreateAsyncScope())
-            await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
+            await scope.ServiceProvider.GetRequiredService<OrdersDb>().Database.EnsureCreatedAsync();
 
         app.Use(RequestStop.ReadHeaderAsync);
         app.Use(ReportDisconnectAsync);
-        MapPayments(app);
+        app.MapPayments();
+        MapNaivePayments(app);
         app.MapPut("/orders/{id}", CreateOrderAsync);
-        app.MapGet("/orders/{id}", GetStatusAsync);
+        app.MapGet("/orders/{id}", GetOrderAsync);
         await app.RunAsync();
     }
 
-    private static void MapPayments(WebApplication app)
+    private static void MapNaivePayments(WebApplication app)
     {
-        #region payment-endpoint
-        app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] async (Guid id, Checkout checkout, CancellationToken ct) =>
-            await checkout.PayAsync(id, ct) ? Results.Ok() : Results.NotFound());
-        #endregion
-
-        app.MapPost("/mediated/orders/{id}/pay", async (Guid id, ISender sender, CancellationToken ct) =>
-            await sender.Send(new PayOrder(id), ct) ? Results.Ok() : Results.NotFound());
-
         app.MapPost("/naive/orders/{id}/pay", [Locked("order:{id}")] (Guid id, NaivePayOrderHandler handler, CancellationToken ct) =>
             handler.Handle(new NaivePayOrder(id), ct));
         app.MapPost("/naive/mediated/orders/{id}/pay", (Guid id, ISender sender, CancellationToken ct) => sender.Send(new NaivePayOrder(id), ct));
@@ -57,16 +54,16 @@ internal static class PaymentShop
         await next(context);
     }
 
-    private static async Task CreateOrderAsync(Guid id, ShopDb db)
+    private static async Task CreateOrderAsync(Guid id, string customer, OrdersDb db)
     {
-        db.Orders.Add(new Order { Id = id });
+        db.Orders.Add(new Order { Id = id, Customer = customer, Total = 10, ReservedUntil = DateTime.UtcNow.AddDays(1) });
         await db.SaveChangesAsync();
     }
 
-    private static async Task<OrderStatus> GetStatusAsync(Guid id, ShopDb db)
+    private static async Task<StoredOrder> GetOrderAsync(Guid id, OrdersDb db)
     {
-        var isPaid = await db.Orders.AnyAsync(order => order.Id == id && order.IsPaid);
+        var order = await db.Orders.Include(order => order.Attempts).SingleAsync(order => order.Id == id);
         var chargeIds = await db.Payments.Where(payment => payment.OrderId == id).Select(payment => payment.ChargeId).ToListAsync();
-        return new OrderStatus(isPaid, chargeIds);
+        return new StoredOrder(order.Status == OrderStatus.Paid, order.Attempts.Count, chargeIds);
     }
 }

@@ -6,10 +6,6 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 {
     public DbSet<User> Users => Set<User>();
 
-    public DbSet<Order> Orders => Set<Order>();
-
-    public DbSet<Payment> Payments => Set<Payment>();
-
     /// <summary>Registers a user, or returns null if the email address is already registered.</summary>
     public async Task<User?> RegisterAsync(string email)
     {

@@ -1,23 +1,22 @@
+using System.Net;
 using RedisLocking.ExactlyOnce.Shop;
 
 namespace RedisLocking.ExactlyOnce.Tests.Payments;
 
-/// <summary>Tests the code of docs/web/payments.md on two processes, and shows that the lock and the fence alone don't prevent a second charge.</summary>
+/// <summary>Tests samples/Payments on two processes, and shows that the lock and the fence alone don't prevent a second charge.</summary>
 public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<PaymentSite>
 {
     private const string Endpoint = "/orders";
-    private const string Mediated = "/mediated/orders";
     private const string NaiveEndpoint = "/naive/orders";
     private const string NaiveMediated = "/naive/mediated/orders";
 
-    public static MatrixTheoryData<string, StopPoint, PaymentFault> EveryFaultAtEveryStep =>
-        new([Endpoint, Mediated], Enum.GetValues<StopPoint>(), Enum.GetValues<PaymentFault>());
+    public static MatrixTheoryData<StopPoint, PaymentFault> EveryFaultAtEveryStep => new(Enum.GetValues<StopPoint>(), Enum.GetValues<PaymentFault>());
 
     [Theory]
     [MemberData(nameof(EveryFaultAtEveryStep))]
-    public async Task Recipe_charges_once_when_the_client_retries_after_a_fault(string route, StopPoint point, PaymentFault fault)
+    public async Task Recipe_charges_once_when_the_client_retries_after_a_fault(StopPoint point, PaymentFault fault)
     {
-        var trial = new PaymentTrial(site, route);
+        var trial = new PaymentTrial(site, Endpoint);
 
         await trial.InterruptAsync(point, fault);
         await trial.RetryAsync();
@@ -25,24 +24,22 @@ public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<Payment
         await trial.VerifyPaidOnceAsync();
     }
 
-    [Theory]
-    [InlineData(Endpoint), InlineData(Mediated)]
-    public async Task Recipe_charges_once_when_the_gateway_response_is_lost(string route)
+    [Fact]
+    public async Task Recipe_charges_once_when_the_provider_response_is_lost()
     {
-        var trial = new PaymentTrial(site, route);
+        var trial = new PaymentTrial(site, Endpoint);
 
-        await trial.DropGatewayResponseAsync();
+        await trial.DropProviderResponseAsync(HttpStatusCode.ServiceUnavailable);
         await trial.RetryAsync();
 
         await trial.VerifyPaidOnceAsync();
     }
 
     [Theory]
-    [InlineData(Endpoint, PaymentFault.LockDeleted), InlineData(Endpoint, PaymentFault.ResponseDropped)]
-    [InlineData(Mediated, PaymentFault.LockDeleted), InlineData(Mediated, PaymentFault.ResponseDropped)]
-    public async Task Recipe_saves_the_charge_without_a_retry_after_a_lost_lease_or_a_disconnect(string route, PaymentFault fault)
+    [InlineData(PaymentFault.LockDeleted), InlineData(PaymentFault.ResponseDropped)]
+    public async Task Recipe_saves_the_charge_without_a_retry_after_a_lost_lease_or_a_disconnect(PaymentFault fault)
     {
-        var trial = new PaymentTrial(site, route);
+        var trial = new PaymentTrial(site, Endpoint);
 
         await trial.InterruptAsync(StopPoint.AfterCharge, fault);
 
@@ -68,11 +65,11 @@ public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<Payment
 
     [Theory]
     [InlineData(NaiveEndpoint), InlineData(NaiveMediated)]
-    public async Task Naive_handler_charges_again_when_the_gateway_response_is_lost(string route)
+    public async Task Naive_handler_charges_again_when_the_provider_response_is_lost(string route)
     {
         var trial = new PaymentTrial(site, route);
 
-        await trial.DropGatewayResponseAsync();
+        await trial.DropProviderResponseAsync(HttpStatusCode.InternalServerError);
         await trial.RetryAsync();
 
         trial.ChargeIds.Length.ShouldBeGreaterThan(1);

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
+using Payments.Charging;
+using Payments.Simulation;
 using RedisLocking.ExactlyOnce.Shop;
 using RedisLocking.ExactlyOnce.Tests.Sites;
 using RedisLocking.TestSupport;
@@ -9,10 +11,12 @@ namespace RedisLocking.ExactlyOnce.Tests.Payments;
 /// <summary>Pays one order, and injects a fault into the first attempt.</summary>
 internal sealed class PaymentTrial(PaymentSite site, string route)
 {
+    private const string CustomerName = "ann";
+
     private Guid _orderId;
     private int _victimLogStart;
 
-    public string[] ChargeIds => site.Gateway.GetChargeIds(_orderId);
+    public string[] ChargeIds => site.Provider.GetChargeIds(_orderId);
 
     /// <summary>Sends the first attempt, injects the fault at the stop point, and waits until the attempt no longer runs.</summary>
     public async Task InterruptAsync(StopPoint point, PaymentFault fault)
@@ -37,23 +41,27 @@ internal sealed class PaymentTrial(PaymentSite site, string route)
         await site.WaitUntilLocksAreFreeAsync();
     }
 
-    /// <summary>Sends a first attempt whose charge succeeds, but which receives no response from the gateway.</summary>
-    public async Task DropGatewayResponseAsync()
+    /// <summary>Sends a first attempt whose charge succeeds, but which receives no response from the provider.</summary>
+    public async Task DropProviderResponseAsync(HttpStatusCode expected)
     {
         var victim = await site.GetVictimAsync();
         await CreateOrderAsync();
-        site.Gateway.DropNextResponse(_orderId);
+        site.Provider.DropNextResponse(_orderId);
 
-        var status = await SendUntilFinalAsync(victim);
+        var status = await SendUntilAsync(victim, _ => ChargeIds.Length > 0);
 
-        status.ShouldBe(HttpStatusCode.InternalServerError);
+        status.ShouldBe(expected);
         ChargeIds.ShouldHaveSingleItem();
     }
 
     /// <summary>Retries the payment on the other instance.</summary>
-    public async Task RetryAsync() => (await SendUntilFinalAsync(site.Survivor)).ShouldBe(HttpStatusCode.OK);
+    public async Task RetryAsync()
+    {
+        var status = await SendUntilAsync(site.Survivor, status => status is not (HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable));
+        status.ShouldBe(HttpStatusCode.OK);
+    }
 
-    /// <summary>Verifies that the gateway has one charge, and that the order is paid with exactly that charge.</summary>
+    /// <summary>Verifies that the provider has one charge, and that the order is paid with exactly that charge.</summary>
     public async Task VerifyPaidOnceAsync()
     {
         var chargeId = ChargeIds.ShouldHaveSingleItem();
@@ -84,7 +92,10 @@ internal sealed class PaymentTrial(PaymentSite site, string route)
     private async Task VerifyProgressAsync(StopPoint point)
     {
         ChargeIds.Length.ShouldBe(point >= StopPoint.AfterCharge ? 1 : 0);
-        (await GetOrderAsync()).IsPaid.ShouldBe(point == StopPoint.AfterCommit);
+        var order = await GetOrderAsync();
+        order.IsPaid.ShouldBe(point == StopPoint.AfterCommit);
+        if (point <= StopPoint.BeforeCharge)
+            order.Attempts.ShouldBe(point == StopPoint.BeforeCharge ? 1 : 0);
     }
 
     private async Task InjectAsync(ShopServer victim, PaymentFault fault, CancellationTokenSource disconnect)
@@ -149,20 +160,20 @@ internal sealed class PaymentTrial(PaymentSite site, string route)
     private async Task CreateOrderAsync()
     {
         _orderId = Guid.NewGuid();
-        using var response = await site.Survivor.Http.PutAsync($"/orders/{_orderId}", content: null);
+        using var response = await site.Survivor.Http.PutAsync($"/orders/{_orderId}?customer={CustomerName}", content: null);
         response.EnsureSuccessStatusCode();
     }
 
-    private async Task<OrderStatus> GetOrderAsync() => (await site.Survivor.Http.GetFromJsonAsync<OrderStatus>($"/orders/{_orderId}"))!;
+    private async Task<StoredOrder> GetOrderAsync() => (await site.Survivor.Http.GetFromJsonAsync<StoredOrder>($"/orders/{_orderId}"))!;
 
-    private async Task<HttpStatusCode> SendUntilFinalAsync(ShopServer shop)
+    private async Task<HttpStatusCode> SendUntilAsync(ShopServer shop, Func<HttpStatusCode, bool> isFinal)
     {
         HttpStatusCode status = default;
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 status = await SendAsync(shop, point: null, CancellationToken.None);
-                return status is not (HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable);
+                return isFinal(status);
             },
             "a payment gets a final response");
         return status;
@@ -170,7 +181,8 @@ internal sealed class PaymentTrial(PaymentSite site, string route)
 
     private async Task<HttpStatusCode> SendAsync(ShopServer shop, StopPoint? point, CancellationToken disconnect)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{route}/{_orderId}/pay");
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{route}/{_orderId}/pay") { Content = JsonContent.Create(new PayRequest(TestCards.Good)) };
+        request.Headers.Add(SimulatedSignIn.Header, CustomerName);
         if (point is not null)
             request.Headers.Add(RequestStop.Header, $"{point}");
         using var response = await shop.Http.SendAsync(request, disconnect);
