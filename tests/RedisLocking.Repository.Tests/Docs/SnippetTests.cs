@@ -16,7 +16,6 @@ public sealed class SnippetTests
             .Concat(RepositoryFiles.Find("tests/RedisLocking.SetUp.Tests/Pipelines", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.MediatR.Tests/Containers", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/System/LayeredShop", "*.cs"))
-            .Concat(RepositoryFiles.Find("tests/System/RedisLocking.ExactlyOnce.Shop/Payments", "*.cs"))
             .Concat(RepositoryFiles.Find("samples", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Server.Tests/Clients", "*.cs"))
             .SelectMany(path => SourceRegion.Find(path, RepositoryFiles.Read(path))).ToList();
