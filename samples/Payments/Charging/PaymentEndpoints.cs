@@ -49,14 +49,22 @@ public static class PaymentEndpoints
 
     #region payment-webhook
     private static async Task<IResult> ReceiveWebhookAsync(
-        HttpRequest request, IPaymentProvider provider, OrderLock orderLock, Checkout checkout, CancellationToken ct)
+        HttpRequest request, IPaymentProvider provider,
+        OrdersDb db, OrderLock orderLock, Checkout checkout, ILogger<Checkout> logger, CancellationToken ct)
     {
         var webhook = await provider.ReadWebhookAsync(request);
         if (webhook is null)
             return Results.BadRequest();
 
-        if (webhook.Charge is { } charge)
+        if (webhook.Charge is not { } charge)
+            return Results.Ok();
+
+        // Another environment can share the provider's account, and its events would otherwise fail on every redelivery.
+        var isKnown = await db.Set<PaymentAttempt>().AnyAsync(a => a.Id == charge.AttemptId, ct);
+        if (isKnown)
             await orderLock.RunAsync(charge.OrderId, order => checkout.RecordAsync(order, charge), ct);
+        else
+            logger.LogWarning("Ignored the charge {ChargeId}, whose attempt is unknown.", charge.Id);
         return Results.Ok();
     }
     #endregion

@@ -20,7 +20,7 @@ public sealed class OrderLock(OrdersDb db, ILockProvider locks)
         db.ChangeTracker.Clear();   // Entities that were loaded before the lock might be outdated.
         return await lease.RunWithFenceAsync(async () =>
         {
-            var order = await db.Orders.Include(o => o.Attempts).SingleAsync(o => o.Id == orderId, ct);
+            var order = await db.Orders.AsTracking().Include(o => o.Attempts).SingleAsync(o => o.Id == orderId, ct);
             await work(order);
             return order;
         });

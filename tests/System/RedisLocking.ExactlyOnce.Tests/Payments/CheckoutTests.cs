@@ -48,6 +48,17 @@ public sealed class CheckoutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Event_of_another_environment_is_acknowledged_and_logged()
+    {
+        var charge = new Charge("foreign", AttemptId: Guid.NewGuid(), OrderId: Guid.NewGuid(), Amount: 10, ChargeStatus.Succeeded);
+
+        var status = await _shop.DeliverAsync(new WebhookEvent("event", charge));
+
+        status.ShouldBe(HttpStatusCode.OK);
+        _shop.Log.Lines.ShouldHaveSingleItem().ShouldContain("foreign");
+    }
+
+    [Fact]
     public async Task Stored_error_without_a_charge_blocks_other_cards_for_15_minutes()
     {
         await PayAsync(TestCards.ErrorBeforeCharge, HttpStatusCode.ServiceUnavailable);
