@@ -175,7 +175,8 @@ internal static partial class RequestLog
 
     [LoggerMessage(37, LogLevel.Warning,
         "Retries of a request to {Route} are blocked because its idempotency lock '{LockName}' has been held for at least {Seconds} seconds. "
-        + "If the handler hangs, force-release the lock to cancel it, and add a request timeout. A retry can then run the handler again")]
+        + "The request might only be slow. If the lock is older than the route's longest normal duration, force-release it to cancel the handler, "
+        + "and add a request timeout. A retry can then run the handler again")]
     public static partial void IdempotencyKeyStuck(this ILogger logger, string route, string lockName, int seconds);
 
     [LoggerMessage(38, LogLevel.Warning,

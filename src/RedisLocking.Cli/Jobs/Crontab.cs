@@ -73,7 +73,7 @@ internal sealed class Crontab
         CultureInfo.InvariantCulture,
         $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
         + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late, except after 'redislock retry'. "
-        + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now.");
+        + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now, without recording an occurrence.");
 
     /// <summary>
     /// Returns one schedule for each day field if both are restricted, and otherwise null. For example, <c>0 2 1 * MON</c> becomes <c>0 2 1 * *</c> and
