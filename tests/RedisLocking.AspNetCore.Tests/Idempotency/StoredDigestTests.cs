@@ -35,7 +35,7 @@ public sealed class StoredDigestTests
 
     private static async Task<string> HashDigestsAsync(IEnumerable<(string ContentType, byte[] Body)> bodies, bool isContentFirst)
     {
-        var key = new RecordKey("key");
+        using var hash = new RecordKey("key").CreateDigest();
         using var combinedHash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var (contentType, bytes) in bodies)
         {
@@ -47,10 +47,10 @@ public sealed class StoredDigestTests
             var body = BufferedBody.Create(request, maxBytes: 2_000_000);
             await using var buffered = request.Body;
 
-            // Both digests read the same body, so neither result may depend on which is computed first.
-            var contentDigest = isContentFirst ? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField) : null;
-            var byteDigest = await ByteDigest.ComputeAsync(request, key, body);
-            contentDigest ??= await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField);
+            // Both digests use the same body and hash, so neither result may depend on which is computed first.
+            var contentDigest = isContentFirst ? await ContentDigest.ComputeAsync(request, hash, body, GeneratedBodies.TokenField) : null;
+            var byteDigest = await ByteDigest.ComputeAsync(request, hash, body);
+            contentDigest ??= await ContentDigest.ComputeAsync(request, hash, body, GeneratedBodies.TokenField);
 
             combinedHash.AppendData(byteDigest);
             combinedHash.AppendData(contentDigest);

@@ -9,10 +9,10 @@ internal static class ByteDigest
 {
     private const byte Version = 1;
 
+    /// <summary>Computes the digest with a hash from <see cref="RecordKey.CreateDigest"/>, and resets that hash.</summary>
     /// <inheritdoc cref="BufferedBody.ReadAsync" path="/exception"/>
-    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body)
+    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, IncrementalHash digest, BufferedBody body)
     {
-        using var digest = key.CreateDigest();
         var address = Encoding.UTF8.GetBytes($"{request.PathBase}{request.Path}{request.QueryString}");
         digest.AppendData(BitConverter.GetBytes(address.Length));
         digest.AppendData(address);

@@ -33,11 +33,11 @@ internal sealed class ContentDigest
 
     private ContentDigest(IncrementalHash hash) => _hash = hash;
 
+    /// <summary>Computes the digest with a hash from <see cref="RecordKey.CreateDigest"/>, and resets that hash.</summary>
     /// <inheritdoc cref="BufferedBody.ReadAsync" path="/exception"/>
-    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body, string antiforgeryField)
+    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, IncrementalHash hash, BufferedBody body, string antiforgeryField)
     {
         var length = await body.GetLengthAsync().ConfigureAwait(false);
-        using var hash = key.CreateDigest();
         var digest = new ContentDigest(hash);
 
         // Parts that were added before a syntax error remain in the hash. Stored digests depend on that.

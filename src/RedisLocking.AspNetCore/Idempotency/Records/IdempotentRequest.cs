@@ -40,8 +40,8 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
                 browserCookie = request.Cookies[cookieName];
 
             // A user who goes back and corrects a form resubmits the same hidden field, so the content is part of the key.
-            var formKey = new RecordKey($"form {keyMaterial}");
-            var formDigest = await ContentDigest.ComputeAsync(request, formKey, body, antiforgery.FormFieldName).ConfigureAwait(false);
+            using var formHash = new RecordKey($"form {keyMaterial}").CreateDigest();
+            var formDigest = await ContentDigest.ComputeAsync(request, formHash, body, antiforgery.FormFieldName).ConfigureAwait(false);
             keyMaterial = $"form {Convert.ToBase64String(formDigest)} {browserCookie?.Length}:{browserCookie}{keyMaterial}";
         }
 
@@ -50,8 +50,9 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
 
         // Both digests are keyed with sharedKey, which doesn't depend on the endpoint's name. The content digest that's stored with a response
         // therefore still matches after the endpoint is renamed.
-        var byteDigest = await ByteDigest.ComputeAsync(request, sharedKey, body).ConfigureAwait(false);
-        var contentDigest = await ContentDigest.ComputeAsync(request, sharedKey, body, antiforgery.FormFieldName).ConfigureAwait(false);
+        using var hash = sharedKey.CreateDigest();
+        var byteDigest = await ByteDigest.ComputeAsync(request, hash, body).ConfigureAwait(false);
+        var contentDigest = await ContentDigest.ComputeAsync(request, hash, body, antiforgery.FormFieldName).ConfigureAwait(false);
         body.Rewind();
         return new IdempotentRequest(caller, identity, new RecordAddress(sharedKey, byteDigest), new RecordAddress(scopedKey, contentDigest))
         {
