@@ -9,6 +9,9 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 internal static class TruncationDetector
 {
+    // ASP.NET Core sets this value for JSON results, so most content types don't need to be parsed.
+    private const string DefaultJsonContentType = "application/json; charset=utf-8";
+
     /// <summary>Determines whether the body is incomplete, based on its declared length, its JSON syntax, or the cancellation of the request.</summary>
     /// <param name="response">The captured response.</param>
     /// <param name="declaredLength">The content length that the endpoint declared, if any.</param>
@@ -34,7 +37,10 @@ internal static class TruncationDetector
     /// <summary>Returns the format of the body, such as <c>HTML</c> for <c>text/html</c> and <c>JSON</c> for <c>application/problem+json</c>.</summary>
     private static string? GetFormat(StoredResponse response)
     {
-        if (!MediaTypeHeaderValue.TryParse(response.FindHeader(HeaderNames.ContentType), out var type))
+        var contentType = response.FindHeader(HeaderNames.ContentType);
+        if (contentType is DefaultJsonContentType)
+            return "JSON";
+        if (!MediaTypeHeaderValue.TryParse(contentType, out var type))
             return null;
 
         var format = type.Suffix.Value ?? type.SubType.Value;

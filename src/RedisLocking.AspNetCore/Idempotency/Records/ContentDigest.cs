@@ -95,12 +95,12 @@ internal sealed class ContentDigest
         if (FindBoundary(request) is { } boundary)
             return await TryAddSectionsAsync(boundary, body, antiforgeryField).ConfigureAwait(false);
 
-        var isForm = FormBody.IsForm(request);
-        if (!isForm && !request.HasJsonContentType())
+        var isJson = request.HasJsonContentType();
+        if (!isJson && !FormBody.IsForm(request))
             return false;
 
         var bytes = await body.ToArrayAsync().ConfigureAwait(false);
-        return isForm ? TryAddForm(bytes, antiforgeryField) : TryAddJson(bytes);
+        return isJson ? TryAddJson(bytes) : TryAddForm(bytes, antiforgeryField);
     }
 
     private bool TryAddForm(byte[] body, string antiforgeryField)

@@ -61,7 +61,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
     }
 
     /// <summary>Determines whether the request has a form that was read without buffering, so that its body can't be read again.</summary>
-    public static bool IsFormConsumed(HttpContext context) => FormBody.IsForm(context.Request) && !context.Request.Body.CanSeek && IsFormRead(context.Features);
+    public static bool IsFormConsumed(HttpContext context) => !context.Request.Body.CanSeek && IsFormRead(context.Features) && FormBody.IsForm(context.Request);
 
     private static void ThrowIfFormWasConsumed(HttpContext context, IdempotentEndpoint endpoint)
     {
