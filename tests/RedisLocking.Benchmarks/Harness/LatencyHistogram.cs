@@ -30,12 +30,6 @@ internal sealed class LatencyHistogram
     /// <summary>Records a duration in <see cref="Stopwatch"/> ticks.</summary>
     public void Add(long ticks) => _counts[GetBucket(Math.Max(ticks, 0))]++;
 
-    public void Add(LatencyHistogram other)
-    {
-        for (var bucket = 0; bucket < _counts.Length; bucket++)
-            _counts[bucket] += other._counts[bucket];
-    }
-
     /// <summary>Returns the nonempty buckets, for sending to another process.</summary>
     public Dictionary<int, long> ToSparse() =>
         Enumerable.Range(0, _counts.Length).Where(bucket => _counts[bucket] > 0).ToDictionary(bucket => bucket, bucket => _counts[bucket]);

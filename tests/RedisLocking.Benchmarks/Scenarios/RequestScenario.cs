@@ -108,17 +108,20 @@ internal sealed class RequestScenario : IScenario
 
         async Task<long> WorkAsync(int worker, TurnClock clock)
         {
-            var workerLatencies = new LatencyHistogram();
+            var requests = 0L;
             while (clock.IsRunning)
             {
                 var sent = Stopwatch.GetTimestamp();
                 await send(worker);
-                workerLatencies.Add(Stopwatch.GetTimestamp() - sent);
+                var latency = Stopwatch.GetTimestamp() - sent;
+                requests++;
+
+                // The workers share the histogram, because one for each worker would count toward the bytes of the requests.
+                lock (latencies)
+                    latencies.Add(latency);
             }
 
-            lock (latencies)
-                latencies.Add(workerLatencies);
-            return workerLatencies.Count;
+            return requests;
         }
     }
 
