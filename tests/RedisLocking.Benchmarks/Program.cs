@@ -38,7 +38,7 @@ if (args is [OutageApp.Verb, var workload, .. var settings])
 IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
-    new HandoffScenario(), new IdleScenario(), new FailedAcquireScenario(), new HeldScenario(),
+    new ArrivalsScenario(), new HandoffScenario(), new IdleScenario(), new FailedAcquireScenario(), new HeldScenario(),
     new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
     new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
     new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),

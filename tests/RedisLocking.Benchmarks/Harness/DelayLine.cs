@@ -10,20 +10,20 @@ namespace RedisLocking.Benchmarks.Harness;
 /// </summary>
 internal sealed class DelayLine<T> : IDisposable
 {
-    private readonly BlockingCollection<(long AddedAt, T Item)> _items = [];
+    private readonly BlockingCollection<(long StartsAt, T Item)> _items = [];
     private readonly Thread _thread;
 
     public DelayLine(TimeSpan delay, Action<T> deliver)
     {
         _thread = new Thread(() =>
         {
-            foreach (var (addedAt, item) in _items.GetConsumingEnumerable())
+            foreach (var (startsAt, item) in _items.GetConsumingEnumerable())
             {
-                var remaining = delay - Stopwatch.GetElapsedTime(addedAt);
+                var remaining = delay - Stopwatch.GetElapsedTime(startsAt);
                 while (remaining > TimeSpan.Zero)
                 {
                     ShortSleep.For(remaining);
-                    remaining = delay - Stopwatch.GetElapsedTime(addedAt);
+                    remaining = delay - Stopwatch.GetElapsedTime(startsAt);
                 }
 
                 deliver(item);
@@ -33,7 +33,10 @@ internal sealed class DelayLine<T> : IDisposable
         _thread.Start();
     }
 
-    public void Add(T item) => _items.Add((Stopwatch.GetTimestamp(), item));
+    public void Add(T item) => Add(item, Stopwatch.GetTimestamp());
+
+    /// <summary>Adds an item whose delay starts at a <see cref="Stopwatch"/> timestamp, which can be in the future.</summary>
+    public void Add(T item, long startsAt) => _items.Add((startsAt, item));
 
     /// <summary>Waits until all items are delivered.</summary>
     public void Dispose()

@@ -22,8 +22,13 @@ internal static class Rounds
     /// <summary>Runs multiple turns per round, and returns the results by candidate and turn.</summary>
     public static async Task<IReadOnlyList<T>[]> AlternateAsync<T>(this BenchmarkRun run, int turnsInRound, params Func<Task<T>>[] candidates)
     {
-        await WarmUpAsync(run, candidates);
+        await run.WarmUpAsync(MaxWarmUp, candidates);
+        return await run.AlternateWithoutWarmUpAsync(turnsInRound, candidates);
+    }
 
+    /// <summary>Runs the rounds of candidates that are already warm, and returns the results by candidate and turn.</summary>
+    public static async Task<IReadOnlyList<T>[]> AlternateWithoutWarmUpAsync<T>(this BenchmarkRun run, int turnsInRound, Func<Task<T>>[] candidates)
+    {
         var results = candidates.Select(_ => new List<T>()).ToArray();
         for (var pass = 0; pass < run.Options.Rounds * turnsInRound; pass++)
         {
@@ -38,10 +43,11 @@ internal static class Rounds
         return results;
     }
 
-    private static async Task WarmUpAsync<T>(BenchmarkRun run, Func<Task<T>>[] candidates)
+    /// <summary>Runs unmeasured turns until the JIT compiler is nearly idle.</summary>
+    public static async Task WarmUpAsync<T>(this BenchmarkRun run, TimeSpan maxDuration, Func<Task<T>>[] candidates)
     {
         var cold = new List<Func<Task<T>>>(candidates);
-        var clock = new TurnClock(MaxWarmUp);
+        var clock = new TurnClock(maxDuration);
         do
         {
             foreach (var candidate in cold.ToArray())
@@ -53,7 +59,7 @@ internal static class Rounds
         while (cold.Count > 0 && clock.IsRunning);
 
         if (cold.Count > 0)
-            await Console.Error.WriteLineAsync($"  In the next case, the JIT compiler was still busy after {MaxWarmUp.TotalSeconds} s.");
+            await Console.Error.WriteLineAsync($"  In the next case, the JIT compiler was still busy after {maxDuration.TotalSeconds} s.");
     }
 
     private static async Task<bool> IsWarmAfterTurnsAsync<T>(BenchmarkRun run, Func<Task<T>> candidate)

@@ -55,7 +55,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
     }
 
     // Each recorded interval starts after the acquisition and stops before the release, so an overlap proves concurrent holders.
-    private static void CheckExclusion(string participant, RecordedHold[] holds)
+    public static void CheckExclusion(string participant, RecordedHold[] holds)
     {
         var concurrentHolds = new List<RecordedHold>();
         foreach (var hold in holds.OrderBy(hold => hold.From))

@@ -13,6 +13,7 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(PingRequest), "ping")]
 [JsonDerivedType(typeof(CompilationTimeRequest), "compilation-time")]
 [JsonDerivedType(typeof(ContendRequest), "contend")]
+[JsonDerivedType(typeof(ArrivalsRequest), "arrivals")]
 [JsonDerivedType(typeof(HoldRequest), "hold")]
 [JsonDerivedType(typeof(StartWaitersRequest), "begin-waiting")]
 [JsonDerivedType(typeof(HeapGrowthRequest), "weigh-waiters")]
@@ -32,6 +33,7 @@ internal abstract record WorkerRequest;
 [JsonDerivedType(typeof(PingReply), "pong")]
 [JsonDerivedType(typeof(NumberReply), "number")]
 [JsonDerivedType(typeof(ContendReply), "contended")]
+[JsonDerivedType(typeof(ArrivalsReply), "arrived")]
 [JsonDerivedType(typeof(HoldReply), "held")]
 [JsonDerivedType(typeof(ChangeReply), "changed")]
 [JsonDerivedType(typeof(DeadlockReply), "deadlocked")]
@@ -99,6 +101,21 @@ internal sealed record ContendReply(long Acquisitions, Dictionary<int, long> Wai
 
 /// <summary>Represents the interval between two timestamps in which a waiter held the lock.</summary>
 internal sealed record RecordedHold(LockKind Kind, long From, long Until);
+
+/// <summary>Starts callers that each request the same mutex once.</summary>
+/// <param name="Name">The lock name.</param>
+/// <param name="Participant">The name of the lock implementation.</param>
+/// <param name="Arrivals">The callers, in the order of their arrival.</param>
+/// <param name="Timeout">The maximum wait for the lock.</param>
+internal sealed record ArrivalsRequest(string Name, string Participant, IReadOnlyList<Arrival> Arrivals, TimeSpan Timeout) : WorkerRequest;
+
+/// <summary>Specifies the timestamp at which a caller requests the lock, and how long it holds the lock.</summary>
+internal sealed record Arrival(long At, TimeSpan HoldTime);
+
+/// <summary>Reports the results of an <see cref="ArrivalsRequest"/>.</summary>
+/// <param name="Waits">The wait time of each caller, including those that timed out.</param>
+/// <param name="Holds">The intervals in which the lock was held.</param>
+internal sealed record ArrivalsReply(IReadOnlyList<long> Waits, IReadOnlyList<RecordedHold> Holds) : WorkerReply;
 
 /// <summary>Holds many locks with the default TTL and measures their cost.</summary>
 /// <param name="Holding">How the locks are held.</param>

@@ -30,6 +30,7 @@ internal sealed class Worker : IAsyncDisposable
         PingRequest ping => PingAsync(ping.After, cancellationToken),
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
         ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
+        ArrivalsRequest arrivals => new ArrivalsWork(_participants!.Get(arrivals.Participant), arrivals).RunAsync(cancellationToken),
         StartWaitersRequest start => StartWaitersAsync(start, cancellationToken),
         HeapGrowthRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
         FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
