@@ -82,7 +82,7 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
         Log.Count("previous holder").ShouldBe(0);
     }
 
-    /// <summary>Sends a message that calls <c>GetDbTransaction()</c>, and returns whether PostgreSQL had begun the transaction before that call.</summary>
+    /// <summary>Sends a message that calls <c>GetDbTransaction()</c>, and returns whether PostgreSQL had started the transaction before that call.</summary>
     private async Task<bool> BeginsOnServerAsync(object message)
     {
         const string FindOpenTransaction = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND state = 'idle in transaction'";
