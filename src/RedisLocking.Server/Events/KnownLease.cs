@@ -21,6 +21,9 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     /// <summary>Gets or sets the expiration time according to the acquisition or the last poll. Later renewals aren't reflected.</summary>
     public DateTimeOffset? ExpiresAt { get; set; }
 
+    /// <summary>Gets or sets a value indicating whether the observers have received the acquisition.</summary>
+    public bool IsReported { get; set; } = true;
+
     /// <summary>
     /// Gets a value indicating whether the lease was acquired through the service, in which case a service instance is expected to report its release. The
     /// value is also true for every lease that the first poll finds, because their origin is unknown.

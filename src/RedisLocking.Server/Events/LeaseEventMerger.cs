@@ -16,7 +16,7 @@ namespace RedisLocking.Server.Events;
 /// A poll ignores an untracked lease that was acquired less than <see cref="MaxMessageDelay"/> ago. Its acquisition message might still arrive, and only
 /// the message contains the fencing token and the wait time.
 /// </item>
-/// <item>The first poll tracks all leases that it finds, even recently acquired ones, but reports no acquisition for them.</item>
+/// <item>The first poll tracks all leases that it finds, even recently acquired ones, but reports an acquisition only if its message arrives.</item>
 /// </list>
 /// </remarks>
 internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, Action<LockEvent> publish)
@@ -45,9 +45,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
             switch (lockEvent.Type)
             {
                 case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
-                    var isNewLease = !_endTimesByLeaseId.Contains(id) && leases.Find(id) is null;
-                    if (isNewLease)
-                        StartLease(lockEvent, id, GetExpiration(lockEvent), lockEvent.At);
+                    ApplyAcquisition(lockEvent, id);
                     break;
 
                 case LockEventType.Forced:
@@ -120,6 +118,23 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
             return leases.Find(id);
     }
 
+    private void ApplyAcquisition(LockEvent acquisition, string id)
+    {
+        if (_endTimesByLeaseId.Contains(id))
+            return;
+
+        var known = leases.Find(id);
+        if (known is null)
+        {
+            StartLease(acquisition, id, GetExpiration(acquisition), acquisition.At);
+        }
+        else if (!known.IsReported)
+        {
+            known.IsReported = true;
+            publish(acquisition);
+        }
+    }
+
     private void ApplyHolder(LockInfo info, LockHolder holder, DateTimeOffset now)
     {
         if (leases.Find(holder.LeaseId) is { } known)
@@ -141,7 +156,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         {
             // The first poll can find leases that were acquired through the service before this instance started. Assume that all of them were,
             // so that a lease still counts as lost if its holder crashes.
-            Track(new KnownLease(holder.LeaseId, acquisition) { ExpiresAt = now + holder.ExpiresIn, IsFromService = true });
+            Track(new KnownLease(holder.LeaseId, acquisition) { ExpiresAt = now + holder.ExpiresIn, IsFromService = true, IsReported = false });
         }
     }
 

@@ -227,6 +227,21 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _service.Services.GetRequiredService<EventHistory>().GetEvents("a").ShouldHaveSingleItem().At.ShouldBe(acquiredAt, TimeSpan.FromSeconds(1));
     }
 
+    [Fact]
+    public async Task Acquisition_is_reported_once_if_the_first_poll_finds_the_lease_before_its_message_arrives()
+    {
+        // The setup has already polled, so start with a new instance.
+        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lossDetector);
+        using var subscription = _service.Services.GetRequiredService<EventFeed>().TrySubscribe(_ => true)!;
+        var lease = await AcquireAsync(Locks.Mutex("a"));
+        await PollAsync();
+
+        _replicas.OnReceived!(CreateEvent(LockEventType.Granted, lease));
+        _replicas.OnReceived!(CreateEvent(LockEventType.Granted, lease));
+
+        subscription.Events.Count.ShouldBe(1);
+    }
+
     private async Task<IDetachedLease> AcquireAsync(IDistributedLock target) => Locks.Attach((await target.TryAcquireDetachedAsync(TimeSpan.Zero))!);
 
     private async Task<IDetachedLease> AcquireAndReportAsync()
