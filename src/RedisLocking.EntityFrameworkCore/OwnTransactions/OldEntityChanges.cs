@@ -24,17 +24,19 @@ internal sealed record OldEntityChanges(RunningRequest Request, HashSet<object> 
 
         request.OnCompleting(() =>
         {
-            var changed = ReadOrEmpty(() => unchanged.Where(entry => !IsUnchanged(entry)).Select(entry => entry.ToEntityEntry().Entity));
+            var changed = FindChanged(() => unchanged);
             if (changed.Count > 0)
-                onChanged(new OldEntityChanges(request, new HashSet<object>(changed, ReferenceEqualityComparer.Instance)));
+                onChanged(new OldEntityChanges(request, changed));
         });
     }
 
     /// <summary>Returns the entities that have unsaved changes, without change detection. Entities that the context doesn't track yet are missed.</summary>
-    public static HashSet<object> FindUnsaved(DbContext context)
+    public static HashSet<object> FindUnsaved(DbContext context) => FindChanged(() => GetEntries(context));
+
+    private static HashSet<object> FindChanged(Func<IEnumerable<IUpdateEntry>> getEntries)
     {
-        var unsaved = ReadOrEmpty(() => GetEntries(context).Where(entry => !IsUnchanged(entry)).Select(entry => entry.ToEntityEntry().Entity));
-        return new HashSet<object>(unsaved, ReferenceEqualityComparer.Instance);
+        var changed = ReadOrEmpty(() => getEntries().Where(entry => !IsUnchanged(entry)).Select(entry => entry.ToEntityEntry().Entity));
+        return new HashSet<object>(changed, ReferenceEqualityComparer.Instance);
     }
 
     private static IEnumerable<IUpdateEntry> GetEntries(DbContext context) => context.GetService<IUpdateAdapterFactory>().Create().Entries;
