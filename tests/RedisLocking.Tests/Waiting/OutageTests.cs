@@ -70,6 +70,25 @@ public sealed class OutageTests
     }
 
     [Fact]
+    public async Task Disconnected_provider_closes_despite_an_unreleased_lease_and_a_pending_sweep()
+    {
+        await using var server = await RedisServer.StartAsync();
+        var time = new ManualTime();
+        var peer = await Peer.OpenAsync(server, configure: options => options.Ttl = TimeSpan.FromHours(1), time: time);
+        var unreleased = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var swept = await peer.Locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await peer.DisconnectAsync();
+        var releasing = swept.ReleaseAsync().AsTask();
+        time.Advance(peer.Locks.Scripts.OperationDeadline);
+        await Should.ThrowAsync<LockUnavailableException>(() => time.AdvanceSlowlyUntilAsync(releasing).WithTestTimeout());
+        await Eventually.BecomesTrueAsync(() => peer.Locks.SweepCount == 1, "the failed release is swept");
+
+        await peer.DisposeAsync().AsTask().WithTestTimeout();
+
+        unreleased.Lost.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Waiter_is_served_after_the_server_restarts_without_its_data()
     {
         await using var server = await RedisServer.StartAsync();

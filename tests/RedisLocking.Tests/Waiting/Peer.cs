@@ -123,10 +123,14 @@ internal sealed class Peer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Network.PassReplies();
-        var closing = Locks.DisposeAsync();
+        var closing = Locks.DisposeAsync().AsTask();
+        if (_time is not null)
+        {
+            // Disposal waits for unreleased leases until the deadline. Its later steps have timeouts of their own, which also need the clock.
+            _time.Advance(Deadline);
+            await _time.AdvanceSlowlyUntilAsync(closing);
+        }
 
-        // A failed test might have left a lease. With a frozen clock, disposal would wait for it forever.
-        _time?.Advance(Deadline);
         await closing;
         await Network.DisposeAsync();
         Measured.Dispose();

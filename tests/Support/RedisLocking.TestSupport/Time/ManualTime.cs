@@ -89,11 +89,18 @@ public sealed class ManualTime : TimeProvider
     /// Advances the clock at one tenth of real time until the task completes. Use this method for code that delays between retries while it waits for
     /// a real event, such as a reconnection.
     /// </summary>
-    public async Task<T> AdvanceSlowlyUntilAsync<T>(Task<T> task)
+    public async Task AdvanceSlowlyUntilAsync(Task task)
     {
         ArgumentNullException.ThrowIfNull(task);
         while (await Task.WhenAny(task, Task.Delay(SlowAdvanceStep * 10)) != task)
             Advance(SlowAdvanceStep);
+        await task;
+    }
+
+    /// <inheritdoc cref="AdvanceSlowlyUntilAsync(Task)"/>
+    public async Task<T> AdvanceSlowlyUntilAsync<T>(Task<T> task)
+    {
+        await AdvanceSlowlyUntilAsync((Task)task);
         return await task;
     }
 
