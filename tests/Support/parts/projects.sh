@@ -35,11 +35,15 @@ tune_for_short_programs() {
 # Runs the executable of a test project, and records its counts: run_tests TITLE PROJECT OUTPUT_FOLDER OPTION...
 # shellcheck disable=SC2154 # results.sh declares the options.
 run_tests() {
-  local run status details
+  local run status details runner=("${test_host:-dotnet}" "RedisLocking.$2.dll")
   run=$(mktemp "${results:?}/run.XXXXXX")
+  if [ "${suite:-}" = ci ]; then
+    # A hung test must not use up the time of the whole run. xunit names it at the end of the log, which the summary shows.
+    runner=(timeout --foreground --verbose --signal=KILL 30m "${runner[@]}" -diagnostics -longRunning 300)
+  fi
   (
     cd "$(project_folder "$2")/bin/Release/$3" &&
-      nice -n "${niceness:-0}" "${test_host:-dotnet}" "RedisLocking.$2.dll" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
+      nice -n "${niceness:-0}" "${runner[@]}" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
   ) >"$run.log" 2>&1 </dev/null
   status=$?
 
