@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>Wraps a client so that a test can change or fail the replies to scripts.</summary>
+/// <remarks>Only calls by hash are intercepted, so that the provider's capability probes can't consume a failure that is meant for the test's call.</remarks>
 public class UnreliableClient : DispatchProxy
 {
     private object _inner = null!;
@@ -15,7 +16,7 @@ public class UnreliableClient : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_inner, args) switch
     {
         IDatabase database => Wrap(database, _interceptReply),
-        Task<RedisResult> reply => _interceptReply(reply),
+        Task<RedisResult> reply when targetMethod.Name == nameof(IDatabase.ScriptEvaluateAsync) => _interceptReply(reply),
         var other => other,
     };
 
