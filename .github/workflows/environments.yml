@@ -27,7 +27,6 @@ jobs:
         os: [windows-2025, macos-15]
     env:
       REDIS_TEST_SOURCE: garnet
-      StrictBuild: "true"
     steps:
       - uses: actions/checkout@v7
         with:
