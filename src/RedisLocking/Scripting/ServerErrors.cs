@@ -190,7 +190,7 @@ internal static partial class ServerErrors
         if (IsMissingPermission(error))
         {
             var permission = RejectedCommand.Find(error) is { } command ? $", +{command}" : "";
-            return $"{FailurePhrases.MissingPermission}{permission} (docs/redis.md lists the required permissions)";
+            return $"{FailurePhrases.MissingPermission}{permission} (docs/operations/redis.md lists the required permissions)";
         }
 
         if (Mentions(NotInScriptsPhrase))

@@ -72,13 +72,13 @@ public sealed class ServerErrorsTests
         "ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")]
     public void Permission_error_identifies_the_missing_permission(string reply) =>
         ServerErrors.ToFailure(CreateServerError(WithScriptLocation(reply, MutexScripts.Default.Release, "redis.call('ZPOPMIN'")))
-            .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
+            .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/operations/redis.md");
 
     [Fact]
     public void Permission_error_in_an_unknown_script_is_reported_without_a_command_name() =>
         ServerErrors.ToFailure(CreateServerError(
             "ERR The user executing the script can't run this command or subcommand script: 0123456789012345678901234567890123456789, on @user_script:1."))!
-            .Message.ShouldStartWith("the Redis user lacks a permission (docs/redis.md");
+            .Message.ShouldStartWith("the Redis user lacks a permission (docs/operations/redis.md");
 
     [Theory]
     [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // Redis 7.0 and later
