@@ -18,11 +18,10 @@ internal static partial class Posix
     public const int SigPipe = 13;
     public const int SigTerm = 15;
 
-    // The errno values ENOENT, EINTR, ENOEXEC and EACCES.
+    // The errno values ENOENT, EINTR and ENOEXEC.
     public const int NoSuchFile = 2;
     public const int Interrupted = 4;
     public const int ExecFormatError = 8;
-    public const int NoAccess = 13;
 
     // The mode X_OK of access().
     public const int ExecuteAccess = 1;
