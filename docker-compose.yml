@@ -30,7 +30,8 @@ services:
     volumes:
       - postgres-data:/var/lib/postgresql/data
     healthcheck:
-      test: ["CMD", "pg_isready", "--username", "users", "--dbname", "users"]
+      # On its first start, PostgreSQL runs a temporary server that listens only on a Unix socket.
+      test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "users", "--dbname", "users"]
       interval: 5s
       timeout: 2s
       retries: 10
