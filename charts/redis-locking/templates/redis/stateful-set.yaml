@@ -52,7 +52,9 @@ spec:
       {{- end }}
       securityContext:
         runAsNonRoot: true
-        {{- toYaml $redis.podSecurityContext | nindent 8 }}
+        {{- with $redis.podSecurityContext }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       containers:
         {{- include "redis-locking.redis.containers" . | nindent 8 }}
       volumes:

@@ -58,7 +58,9 @@ spec:
       {{- end }}
       securityContext:
         runAsNonRoot: true
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- with .Values.podSecurityContext }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       containers:
         - name: server
           image: {{ include "redis-locking.image" . }}
@@ -78,19 +80,25 @@ spec:
             httpGet:
               path: /healthz
               port: http
-            {{- toYaml .Values.startupProbe | nindent 12 }}
+            {{- with .Values.startupProbe }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            {{- toYaml .Values.livenessProbe | nindent 12 }}
+            {{- with .Values.livenessProbe }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
-            {{- toYaml .Values.readinessProbe | nindent 12 }}
+            {{- with .Values.readinessProbe }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+            {{- toYaml (.Values.resources | default dict) | nindent 12 }}
           volumeMounts:
             - name: tmp
               mountPath: /tmp

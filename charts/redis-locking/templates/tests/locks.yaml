@@ -18,7 +18,7 @@ spec:
   securityContext:
     runAsNonRoot: true
     {{- /* The image's user, unless the cluster chooses the users of the servers. */}}
-    {{- if .Values.podSecurityContext.runAsUser }}
+    {{- if (.Values.podSecurityContext).runAsUser }}
     runAsUser: 100
     runAsGroup: 101
     {{- end }}

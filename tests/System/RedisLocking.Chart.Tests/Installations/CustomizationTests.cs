@@ -148,5 +148,34 @@ public sealed class CustomizationTests(ChartTools tools)
         chart.GetPod("StatefulSet", $"{Name}-redis").Containers.Single().Json.Text("image").ShouldBe("redis:8.0");
     }
 
+    [Theory]
+    [InlineData("null")]
+    [InlineData("{ runAsUser: null, runAsGroup: null, fsGroup: null, seccompProfile: null }")]
+    public async Task Pods_without_a_security_context_still_require_a_non_root_user(string context)
+    {
+        var chart = await tools.RenderAsync($$"""
+            podSecurityContext: {{context}}
+            redis: { podSecurityContext: null }
+            """);
+
+        chart.SchemaErrors.ShouldBeEmpty();
+        chart.GetPod("Deployment", Name).Spec["securityContext"]!.ToJsonString().ShouldBe("""{"runAsNonRoot":true}""");
+        chart.GetPod("StatefulSet", $"{Name}-redis").Spec["securityContext"]!.ToJsonString().ShouldBe("""{"runAsNonRoot":true}""");
+        chart.GetPod("Pod", $"{Name}-test").Spec["securityContext"]!.AsObject().Select(field => field.Key).ShouldBe(["runAsNonRoot", "seccompProfile"]);
+    }
+
+    [Theory]
+    [InlineData("startupProbe", """{"httpGet":{"path":"/healthz","port":"http"}}""")]
+    [InlineData("livenessProbe", """{"httpGet":{"path":"/healthz","port":"http"}}""")]
+    [InlineData("readinessProbe", """{"httpGet":{"path":"/readyz","port":"http"}}""")]
+    [InlineData("resources", "{}")]
+    public async Task Null_container_setting_selects_the_Kubernetes_defaults(string setting, string expected)
+    {
+        var chart = await tools.RenderAsync($"{setting}: null");
+
+        chart.SchemaErrors.ShouldBeEmpty();
+        chart.GetPod("Deployment", Name).Containers.Single().Json[setting]!.ToJsonString().ShouldBe(expected);
+    }
+
     private static string? GetAnnotation(KubeObject item, string name) => item.Json["metadata"]!["annotations"].Text(name);
 }
