@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Recipes.Tests.Web;
 
-/// <summary>Tests the webhook endpoint that docs/web/idempotency.md shows.</summary>
+/// <summary>Tests the webhook endpoint that docs/web/webhooks.md shows.</summary>
 public sealed class WebhookTests(RedisServerFixture redis) : RecipeTest(redis)
 {
     private const string Secret = "shared secret";
