@@ -2,7 +2,7 @@ using MassTransit;
 
 namespace RedisLocking.Recipes.Tests.Background;
 
-/// <summary>Tests the MassTransit filter of docs/web/mediatr.md. Each instance has a separate in-memory bus.</summary>
+/// <summary>Tests the MassTransit filter of docs/web/pipelines.md. Each instance has a separate in-memory bus.</summary>
 public sealed class MassTransitTests(RedisServerFixture redis) : RecipeTest(redis)
 {
     [Fact]
