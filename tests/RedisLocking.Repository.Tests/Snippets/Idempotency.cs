@@ -14,7 +14,7 @@ internal static class Idempotency
         var orders = app.MapGroup("/orders").RequireIdempotency();
         orders.MapPost("/", OrderAsync);
         orders.MapPost("/{id}/note", AddNoteAsync).DisableIdempotency();
-        app.MapPost("/users", [Idempotent(RequireKey = true), Locked("register:{body:userName}")] (NewUser user) => RegisterAsync(user));
+        app.MapPost("/users", [Idempotent(RequireKey = true), Locked("register:{body:userName|trim|lower}")] (NewUser user) => RegisterAsync(user));
         #endregion
     }
 

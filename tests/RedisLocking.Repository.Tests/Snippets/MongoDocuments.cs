@@ -22,16 +22,17 @@ internal static class MongoDocuments
     public static void Map(WebApplication app, IMongoClient client, IMongoCollection<User> users)
     {
         #region mongodb-transaction
-        app.MapPost("/users", [Idempotent, Locked("register:{body:email}", WhenValueIsMissing = WhenValueIsMissing.Reject)] async (
+        app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}", WhenValueIsMissing = WhenValueIsMissing.Reject)] async (
             User user, ILockLease lease, HttpContext context, MongoFence fence, MongoAnswerStore responseStore) =>
         {
+            var email = user.Email.Trim().ToLowerInvariant();
             using var session = await client.StartSessionAsync();
             return await session.WithTransactionAsync(async (_, ct) =>
             {
                 await fence.GuardAsync(session, lease, ct);
-                if (await users.Find(session, u => u.Email == user.Email).AnyAsync(ct))
+                if (await users.Find(session, u => u.Email == email).AnyAsync(ct))
                     return Results.Conflict();
-                await users.InsertOneAsync(session, user, cancellationToken: ct);
+                await users.InsertOneAsync(session, user with { Email = email }, cancellationToken: ct);
                 return await context.KeepAnswerAsync(Results.Created(), response => responseStore.KeepAsync(session, response, ct));
             });
         });

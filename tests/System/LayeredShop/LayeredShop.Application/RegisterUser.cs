@@ -4,7 +4,7 @@ using RedisLocking;
 namespace LayeredShop.Application;
 
 #region layered-command
-[Locked("register:{Email}"), Fenced]
+[Locked("register:{Email|trim|lower}"), Fenced]
 public sealed record RegisterUser(string Email) : IRequest<User?>;
 #endregion
 
@@ -13,11 +13,12 @@ public sealed class RegisterUserHandler(IUserRepository users) : IRequestHandler
     // The handler ignores its cancellation token, so that a lost lease doesn't stop it from saving.
     public async Task<User?> Handle(RegisterUser request, CancellationToken cancellationToken)
     {
-        var existing = await users.FindAsync(request.Email);
+        var email = request.Email.Trim().ToLowerInvariant();
+        var existing = await users.FindAsync(email);
         if (existing.Length > 0)
             return null;
 
-        var user = new User(Guid.NewGuid().ToString("N"), request.Email, Environment.ProcessId);
+        var user = new User(Guid.NewGuid().ToString("N"), email, Environment.ProcessId);
         await users.AddAsync(user);
         await users.QueueWelcomeEmailAsync(user);
         return user;
