@@ -21,7 +21,7 @@ internal static class Endpoints
     public static void Map(WebApplication app)
     {
         #region aspnetcore-endpoints
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id}");
+        app.MapPost("/orders/{id}/ship", ShipAsync).RequireLock("order:{id}");
 
         var accounts = app.MapGroup("/accounts/{account}").RequireLock("account:{account}");
         accounts.MapPost("/transfer/{to}", TransferAsync).RequireLock("account:{account}", "account:{to}");   // Both locks or neither.
@@ -37,7 +37,7 @@ internal static class Endpoints
         #endregion
     }
 
-    private static IResult PayAsync(string id) => Results.Ok(id);
+    private static IResult ShipAsync(string id) => Results.Ok(id);
 
     private static IResult TransferAsync(string account, string to) => Results.Ok((account, to));
 

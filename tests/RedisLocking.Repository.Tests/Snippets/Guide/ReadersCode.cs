@@ -14,6 +14,8 @@ internal static class ReadersCode
 
     public static Task<string> PayAsync(params object[] values) => Task.FromResult(string.Concat(values));
 
+    public static Task<int> ShipAsync(int id) => Task.FromResult(id);
+
     public static Task MarkAsPaidAsync(DbTransaction transaction) => PayAsync(transaction);
 
     public static Task AddLineAsync(int id, ShopDb db) => PayAsync(id, db);

@@ -93,7 +93,7 @@ internal static class Startup
     public static void Map(WebApplication app)
     {
         #region guide-endpoint-wait
-        app.MapPost("/orders/{id}/pay", [Locked("order:{id}", WaitMilliseconds = 5000)] (int id) => PayAsync(id));
+        app.MapPost("/orders/{id}/ship", [Locked("order:{id}", WaitMilliseconds = 5000)] (int id) => ShipAsync(id));
         #endregion
 
         #region guide-proceed
