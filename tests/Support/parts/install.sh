@@ -4,12 +4,12 @@
 # Installs the programs that are missing for the targets, by default for all that CI runs. A target is a name from "tests/run.sh list", a
 # target of "tests/run.sh only", a database, or a server such as conda:redis=7.
 #
-# When run as root, it installs Debian or Ubuntu packages. Otherwise, it prints the apt-get command. ESLint and the packages from
-# conda-forge are installed in artifacts. Other tools from npm and NuGet are installed under ${XDG_CACHE_HOME:-~/.cache}.
+# When run as root, it installs Debian or Ubuntu packages. Otherwise, it prints the apt-get command. ESLint and most packages from
+# conda-forge are installed in artifacts. The remaining tools are installed under ${XDG_CACHE_HOME:-~/.cache}.
 
 debian_packages() {
   case $1 in
-    redis-server | postgresql | pgbouncer | npm | unzip | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
+    redis-server | postgresql | pgbouncer | npm | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
     containerd | runc | iptables | conntrack) echo "$1" ;;
     wine64) echo wine64 wine ;;
     bwrap) echo bubblewrap ;;

@@ -37,7 +37,7 @@ needs_of() {
     pods) echo git kubernetes-client kubernetes-helm docker-compose && needs_of_node "$(pods_node)" ;;
     scripts) echo shellcheck ;;
     cluster) echo openssl python3 kubernetes-server kubernetes-client kubernetes-helm etcd ;;
-    replication) needs_of Chart.Tests && echo kubernetes-helm ;;
+    replication) needs_of Chart.Tests ;;
     *) grep -qxF -- "$1" <<<"$(all_targets)" && echo dotnet redis-server "$(needs_of_project "${1%:*}")" ;;
   esac
 }
@@ -57,7 +57,7 @@ needs_of_node() {
 needs_of_project() {
   case $1 in
     AspNetCore.Tests) echo chromium nginx ;;
-    Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
+    Chart.Tests) echo node npm curl busybox chart-tools ;;
     Cli.Tests) echo script ;;
     EntityFrameworkCore.Tests) echo postgresql pgbouncer mariadb ;;
     ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;

@@ -34,10 +34,10 @@ public sealed class ChartTools : IAsyncLifetime
         Directory.Delete(_tempFolder, recursive: true);
     }
 
-    /// <summary>Runs Helm without a cluster, unless a kubeconfig is specified. <c>tests/run.sh kubernetes</c> supplies its own Helm.</summary>
+    /// <summary>Runs Helm without a cluster, unless a kubeconfig is specified.</summary>
     internal Task<CommandResult> RunHelmAsync(IEnumerable<string> arguments, string? kubeconfig = null)
     {
-        var helmPath = Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_toolsFolder!, "helm");
+        var helmPath = Path.Combine(_toolsFolder!, "helm");
         var environment = new Dictionary<string, string>
         {
             ["HELM_CACHE_HOME"] = Path.Combine(_tempFolder, "cache"),
@@ -87,7 +87,8 @@ public sealed class ChartTools : IAsyncLifetime
         return file;
     }
 
-    private Task<RenderedChart> ReadAsync(CommandResult rendered)
+    /// <summary>Parses and validates the output of <c>helm template</c>.</summary>
+    internal Task<RenderedChart> ReadAsync(CommandResult rendered)
     {
         rendered.ExitCode.ShouldBe(0, rendered.Errors);
         return Validator.ReadAsync(rendered.Output);
