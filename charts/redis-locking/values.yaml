@@ -245,6 +245,7 @@ podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
+# Pods also prefer separate nodes, unless you set podAffinity, podAntiAffinity or topologySpreadConstraints.
 affinity: {}
 priorityClassName: ""
 # If empty, pods are spread across zones and nodes where possible.
