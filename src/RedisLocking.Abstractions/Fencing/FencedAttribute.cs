@@ -3,6 +3,7 @@ namespace RedisLocking;
 /// <summary>
 /// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the <c>DbContext</c> that has <c>AddFence</c>. The database
 /// rejects the transaction if a newer lock holder has recorded its fencing token.
+/// A rollback can't undo a call to another system, so don't apply the attribute to a handler that charges a card.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -4,6 +4,7 @@ namespace RedisLocking;
 /// Specifies how a request acquires its lock, and what happens if the lock can't be acquired or is lost. A policy is immutable, and its properties
 /// throw if they're initialized with an invalid value.
 /// </summary>
+/// <remarks>A new instance doesn't inherit from the default policy. To keep those settings, copy that policy in a <c>with</c> expression.</remarks>
 public sealed record LockPolicy
 {
     /// <summary>Gets how long to wait for a lock that another caller holds. For multiple locks, this is the total time.</summary>

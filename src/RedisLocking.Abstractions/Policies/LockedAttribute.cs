@@ -1,8 +1,9 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Specifies the locks that must be held while an endpoint or a message handler runs. For example, use <c>[Locked("register:{body:email|lower}")]</c>
-/// on an endpoint, or <c>[Locked("register:{Email|lower}")]</c> on a MediatR request.
+/// Specifies the locks that must be held while an endpoint or a message handler runs. For example, use
+/// <c>[Locked("register:{body:email|trim|lower}")]</c> on an endpoint, or <c>[Locked("register:{Email|trim|lower}")]</c> on a MediatR request.
+/// The lock doesn't stop a later duplicate, so the handler must still check whether the work is already done.
 /// </summary>
 /// <remarks>
 /// <c>builder.AddRedisLocks()</c> enables the attribute for endpoints and MediatR requests. Other messages must be run through

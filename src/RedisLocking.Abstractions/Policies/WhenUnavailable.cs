@@ -6,6 +6,8 @@ public enum WhenUnavailable
     /// <summary>The request is rejected. An endpoint returns 503, and a MediatR request throws <see cref="LockUnavailableException"/>.</summary>
     Reject,
 
-    /// <summary>The request runs without the lock, and a warning is logged. Use it if duplicate work is less harmful than an outage.</summary>
+    /// <summary>
+    /// The request runs without the lock or its fence, and a warning is logged. Use it only if a duplicate or a lost update is acceptable.
+    /// </summary>
     Proceed,
 }

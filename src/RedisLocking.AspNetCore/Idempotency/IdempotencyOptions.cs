@@ -8,7 +8,10 @@ public sealed class IdempotencyOptions
     private readonly Dictionary<string, IdempotencyPolicy> _policies = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the policy that is used when an endpoint doesn't specify one.</summary>
-    /// <value>The default is a policy with default values.</value>
+    /// <remarks>
+    /// With <c>AddRedisLocks</c>, this policy accepts requests without a key, waits 30 seconds for a running request, and allows a body of 30 MB. A new
+    /// <see cref="IdempotencyPolicy"/> has other defaults, so copy the current policy in a <c>with</c> expression to change a setting.
+    /// </remarks>
     /// <remarks>With <c>AddRedisLocks</c>, it doesn't require a key, waits 30 seconds, and accepts 30 MB.</remarks>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public IdempotencyPolicy DefaultPolicy

@@ -7,6 +7,9 @@ namespace RedisLocking;
 /// Specifies how an endpoint handles duplicate requests and which responses it stores. Instances are immutable. Setting an invalid value throws an
 /// exception.
 /// </summary>
+/// <remarks>
+/// A new instance doesn't inherit from <see cref="IdempotencyOptions.DefaultPolicy"/>. To keep those settings, copy that policy in a <c>with</c> expression.
+/// </remarks>
 public sealed record IdempotencyPolicy
 {
     /// <summary>The maximum value of <see cref="KeepFor"/>, which is 365 days.</summary>
@@ -32,13 +35,13 @@ public sealed record IdempotencyPolicy
     /// Gets a value indicating whether a request without a key is rejected with status code 400. If false, such a request runs as if the endpoint
     /// weren't idempotent.
     /// </summary>
-    /// <value>The default is true.</value>
+    /// <value>The default is true for a new instance, and false in the default policy of <c>AddRedisLocks</c>.</value>
     public bool RequireKey { get; init; } = true;
 
     /// <summary>
-    /// Gets a value indicating whether a handler that has started never runs again for the same key, as required for a payment. The response is
-    /// stored regardless of its status. If there's no response because the handler throws or the process crashes, a duplicate request receives 410.
-    /// This option costs one additional round trip.
+    /// Gets a value indicating whether a handler that has started never runs again for the same key. Use it if the handler calls an external system
+    /// that doesn't accept idempotency keys. The response is stored regardless of its status. If there's no response because the handler throws or the
+    /// process crashes, a duplicate request receives 410. This option costs one additional round trip.
     /// </summary>
     /// <value>
     /// The default is false, which runs retries until there's a final response. This option can't be combined with
@@ -47,7 +50,10 @@ public sealed record IdempotencyPolicy
     public bool AtMostOnce { get; init; }
 
     /// <summary>Gets how long a request waits for a running request with the same key.</summary>
-    /// <value>Zero or more, or <see cref="Timeout.InfiniteTimeSpan"/>. The default is zero, which returns 409 immediately.</value>
+    /// <value>
+    /// Zero or more, or <see cref="Timeout.InfiniteTimeSpan"/>. The default is 30 seconds in the default policy of <c>AddRedisLocks</c>, and otherwise zero,
+    /// which returns 409 immediately.
+    /// </value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan Wait
     {
@@ -71,7 +77,7 @@ public sealed record IdempotencyPolicy
     } = TimeSpan.FromHours(24);
 
     /// <summary>Gets the maximum size of a request body, in bytes. A larger request is rejected with status code 413.</summary>
-    /// <value>From 1 byte to 1 GB. The default is 1 MB.</value>
+    /// <value>From 1 byte to 1 GB. The default is 1 MiB for a new instance, and 30 MB in the default policy of <c>AddRedisLocks</c>.</value>
     /// <remarks>The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public int MaxRequestBytes

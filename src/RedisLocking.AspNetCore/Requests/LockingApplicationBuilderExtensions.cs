@@ -10,8 +10,8 @@ namespace Microsoft.AspNetCore.Builder;
 public static class LockingApplicationBuilderExtensions
 {
     /// <summary>
-    /// Adds middleware that acquires the locks of endpoints with <see cref="LockedAttribute"/>. Call it after routing, authentication, and
-    /// authorization, and before the endpoints run.
+    /// Adds middleware that acquires the locks of endpoints with <see cref="LockedAttribute"/>. Call it after routing, authentication,
+    /// authorization, and output caching. Call it before <c>UseSession</c> and any middleware that commits a transaction.
     /// </summary>
     /// <param name="app">The application builder.</param>
     /// <remarks>

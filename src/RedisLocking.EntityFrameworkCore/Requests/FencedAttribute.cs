@@ -13,6 +13,8 @@ namespace RedisLocking;
 /// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The database rejects the transaction if a
 /// newer lock holder has recorded its fencing token. The transaction is committed before the lock is released, together with the response of an idempotent
 /// endpoint. An exception or a status code of 400 or above rolls it back. Requires <c>AddFence&lt;TContext&gt;()</c>.
+/// A message commits if its handler returns, even if the result reports a failure.
+/// A rollback can't undo a call to another system, so don't apply the attribute to a handler that charges a card.
 /// </summary>
 /// <remarks>
 /// <para>

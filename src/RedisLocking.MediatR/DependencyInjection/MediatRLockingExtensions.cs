@@ -38,13 +38,16 @@ public static class MediatRLockingExtensions
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }
 
-    /// <summary>Acquires the locks of <c>[Locked]</c> requests at this position among the behaviors, instead of before all of them.</summary>
-    /// <param name="configuration">
-    /// The MediatR configuration. Behaviors run in the order in which they're added. Add locking after validation behaviors and before a behavior
-    /// that opens a transaction, so that the lock is held until after the commit. Post-processors that are added with <c>AddRequestPostProcessor</c>
-    /// run after all behaviors, and therefore after the lock is released. To run them under the lock, register them as services and add
+    /// <summary>
+    /// Acquires the locks of <c>[Locked]</c> requests at this position among the behaviors, instead of before all of them. Call it before you add any
+    /// behavior that reads the data or opens a transaction, including a validator that checks uniqueness.
+    /// </summary>
+    /// <param name="configuration">The MediatR configuration.</param>
+    /// <remarks>
+    /// Pre-processors, and behaviors that you add before this call, run without the lock. Post-processors that are added with
+    /// <c>AddRequestPostProcessor</c> run after the lock is released. To run them under the lock, register them as services and add
     /// <c>RequestPostProcessorBehavior&lt;,&gt;</c> after this behavior.
-    /// </param>
+    /// </remarks>
     public static MediatRServiceConfiguration AddLocking(this MediatRServiceConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
