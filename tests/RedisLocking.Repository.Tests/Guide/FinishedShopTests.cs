@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text.RegularExpressions;
-using System.Xml.Linq;
 using RedisLocking.Repository.Tests.Docs;
 using RedisLocking.Repository.Tests.Packages;
 
@@ -73,16 +72,11 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     }
 
     // Reuses the packages that the fixture has built.
-    private string AdaptInstallCommand(string command) =>
-        LimitFloatingVersion(command).Replace(QuickStart.FeedCommand, clone.FeedCommand, StringComparison.Ordinal);
-
-    // The version still floats, but only up to the version whose dependencies are in the local cache.
-    private static string LimitFloatingVersion(string command) =>
-        command.Replace("'10.*'", $"'{GetVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal);
+    private string AdaptInstallCommand(string command) => command.Replace(QuickStart.FeedCommand, clone.FeedCommand, StringComparison.Ordinal);
 
     private async Task CreateShopAsync(string folder)
     {
-        var addCommands = QuickStart.GetAddPackageCommands(GettingStarted).Select(LimitFloatingVersion);
+        var addCommands = QuickStart.GetAddPackageCommands(GettingStarted);
         await clone.RunAsync(folder, string.Join(" && ", addCommands.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
     }
@@ -106,19 +100,12 @@ public sealed partial class FinishedShopTests(PackedClone clone)
                 <Using Include="Xunit" />
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
                 <ProjectReference Include="../Shop/Shop.csproj" />
-                <PackageReference Include="xunit.v3" Version="{GetVersion("xunit.v3")}" />
-                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="{GetVersion("Microsoft.AspNetCore.Mvc.Testing")}" />
+                <PackageReference Include="xunit.v3" Version="{QuickStart.GetPinnedVersion("xunit.v3")}" />
+                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="{QuickStart.GetPinnedVersion("Microsoft.AspNetCore.Mvc.Testing")}" />
               </ItemGroup>
             </Project>
             """);
         await clone.RunAsync(folder, $"dotnet add package RedisLocking.Testing --version {PackedClone.Version}");
-    }
-
-    private static string GetVersion(string package)
-    {
-        var pins = XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion");
-        var pin = pins.Single(element => element.Attribute("Include")?.Value == package);
-        return pin.Attribute("Version")!.Value;
     }
 
     [GeneratedRegex("`(?<name>[A-Za-z.]+)`", RegexOptions.ExplicitCapture)]

@@ -1,4 +1,5 @@
 using RedisLocking.Repository.Tests.Docs;
+using RedisLocking.Repository.Tests.Packages;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
@@ -12,7 +13,29 @@ public sealed class GuideTests
     [InlineData("docs/getting-started.md")]
     [InlineData("docs/locks/locks.md")]
     [InlineData("docs/web/endpoints.md")]
+    [InlineData("docs/web/mediatr.md")]
     public void Introductory_page_has_an_example_that_is_run(string page) => ExampleTests.PagePaths.ShouldContain(page);
+
+    [Theory]
+    [InlineData("readme-endpoint", "README.md")]
+    [InlineData("readme-request", "docs/web/mediatr.md")]
+    public void README_example_is_part_of_a_program_that_is_run(string region, string page)
+    {
+        var example = DocumentCode.Find("README.md", QuickStart.Readme).Single(code => code.Region == region);
+
+        var program = Walkthrough.Parse(RepositoryFiles.Read(page)).Programs.ShouldHaveSingleItem();
+
+        program.ShouldContain(example.Text, Case.Sensitive);
+    }
+
+    [Fact]
+    public void README_program_contains_the_fencing_line_of_the_introduction()
+    {
+        const string line = "builder.AddFence<ShopDb>();";
+
+        QuickStart.Readme.ShouldContain($"`{line}`", Case.Sensitive);
+        QuickStart.Program.ShouldContain(line, Case.Sensitive);
+    }
 
     [Fact]
     public void Troubleshooting_page_quotes_existing_messages()

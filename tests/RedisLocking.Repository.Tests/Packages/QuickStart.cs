@@ -1,9 +1,10 @@
+using System.Xml.Linq;
 using RedisLocking.Repository.Tests.Docs;
 using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>Extracts the opening program and the installation commands from the README or the tutorial.</summary>
+/// <summary>Extracts the program and the installation commands from the README or the tutorial.</summary>
 internal static class QuickStart
 {
     /// <summary>The command that builds the packages into the feed of the folder that follows it.</summary>
@@ -17,11 +18,13 @@ internal static class QuickStart
     public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
     /// <summary>Returns the lines of the page's first <c>bash</c> block that installs the packages, with the version that the tests build.</summary>
+    /// <remarks>A floating version still floats, but only up to the version whose dependencies are in the local cache.</remarks>
     public static IReadOnlyList<string> GetInstallCommands(string markdown) =>
         markdown.ReplaceLineEndings("\n").Split("```bash\n").Skip(1)
             .Select(text => text.Split("\n```")[0])
             .First(block => block.Contains(FeedCommand, StringComparison.Ordinal))
             .Replace($"--version {CurrentVersion}", $"--version {PackedClone.Version}", StringComparison.Ordinal)
+            .Replace("'10.*'", $"'{GetPinnedVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns the page's commands that add packages, for the project in the current folder.</summary>
@@ -29,4 +32,12 @@ internal static class QuickStart
         GetInstallCommands(markdown)
             .Where(command => command.StartsWith("dotnet add ", StringComparison.Ordinal))
             .Select(command => $"dotnet add package {command.Split(" package ")[1]}");
+
+    /// <summary>Returns the version of a third-party package that this repository uses.</summary>
+    public static string GetPinnedVersion(string package)
+    {
+        var pins = XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion");
+        var pin = pins.Single(element => element.Attribute("Include")?.Value == package);
+        return pin.Attribute("Version")!.Value;
+    }
 }

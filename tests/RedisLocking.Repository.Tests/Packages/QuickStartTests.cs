@@ -1,4 +1,5 @@
 using System.Net;
+using RedisLocking.Repository.Tests.Guide;
 using RedisLocking.Repository.Tests.Projects;
 using RedisLocking.TestSupport;
 
@@ -26,29 +27,53 @@ public sealed class QuickStartTests(PackedClone clone)
     public Task Quick_start_works_with_the_minimum_supported_Redis_client() =>
         AssertQuickStartWorksAsync("ShopOnOldest", pinnedClientVersion: MinClientVersion, expectedClientVersion: MinClientVersion);
 
+    [Fact]
+    public async Task MediatR_version_of_the_quick_start_accepts_one_of_ten_concurrent_requests()
+    {
+        const string addCommand = "dotnet add package RedisLocking.MediatR";
+        var page = RepositoryFiles.Read("docs/web/mediatr.md");
+        page.ShouldContain($"`{addCommand}`");
+        var folder = await InstallAsync("ShopWithMediatR", pinnedClientVersion: null);
+        await clone.RunAsync(folder, addCommand);
+
+        var assembly = await BuildAsync(folder, Walkthrough.Parse(page).Programs.ShouldHaveSingleItem());
+
+        await AssertRegistersOnceAsync(assembly);
+    }
+
     private async Task AssertQuickStartWorksAsync(string name, string? pinnedClientVersion, string expectedClientVersion)
     {
-        var assembly = await InstallAsync(name, pinnedClientVersion);
+        var folder = await InstallAsync(name, pinnedClientVersion);
+        var assembly = await BuildAsync(folder, QuickStart.Program);
         var dependencies = await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"));
         dependencies.ShouldContain($"\"StackExchange.Redis/{expectedClientVersion}\"");
 
+        await AssertRegistersOnceAsync(assembly);
+    }
+
+    private static async Task AssertRegistersOnceAsync(string assembly)
+    {
         await using var redis = await RedisServer.StartAsync();
         await using var first = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         // Warm up both processes, because a first request can take longer than the program holds the lock.
-        await Task.WhenAll(first.WarmUpAsync(1), other.WarmUpAsync(2));
+        await Task.WhenAll(first.WarmUpAsync("bob@example.com"), other.WarmUpAsync("cy@example.com"));
 
-        var statusCodes = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? first : other).PayAsync(42)));
+        var requests = Enumerable.Range(0, 5).SelectMany(_ => new[] { first.RegisterAsync("Ada@example.com"), other.RegisterAsync("ada@example.com") });
+        var statusCodes = await Task.WhenAll(requests);
 
-        statusCodes.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
+        statusCodes.ShouldBe([HttpStatusCode.Created, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
+        (await other.RegisterAsync(" ADA@example.com")).ShouldBe(HttpStatusCode.BadRequest);
+        (await other.RegisterAsync("")).ShouldBe(HttpStatusCode.BadRequest);
+        (await first.GetEmailsAsync()).ShouldBe(["ada@example.com", "bob@example.com", "cy@example.com"], ignoreOrder: true);
 
         // Without Redis, the endpoint must reject the request instead of running it without the lock.
         await redis.KillAsync();
-        (await first.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await first.RegisterAsync("dee@example.com")).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
-    /// <summary>Creates and builds the application.</summary>
-    /// <returns>The path of the application's assembly.</returns>
+    /// <summary>Creates a project with the README's packages.</summary>
+    /// <returns>The project's folder.</returns>
     private async Task<string> InstallAsync(string name, string? pinnedClientVersion)
     {
         var folder = clone.CreateEmptyFolder(name);
@@ -63,8 +88,15 @@ public sealed class QuickStartTests(PackedClone clone)
 
         await clone.AddFeedAsync(folder);
         await clone.RunAsync(folder, string.Join(" && ", QuickStart.GetAddPackageCommands(QuickStart.Readme)));
-        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), QuickStart.Program);
+        return folder;
+    }
+
+    /// <summary>Builds the project with the specified <c>Program.cs</c>.</summary>
+    /// <returns>The path of the application's assembly.</returns>
+    private async Task<string> BuildAsync(string folder, string program)
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), program);
         (await clone.RunAsync(folder, "dotnet build --output built")).ShouldContain("0 Warning(s)");
-        return Path.Combine(folder, "built", $"{name}.dll");
+        return Path.Combine(folder, "built", $"{Path.GetFileName(folder)}.dll");
     }
 }

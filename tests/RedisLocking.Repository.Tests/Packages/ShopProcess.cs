@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Packages;
@@ -26,16 +27,22 @@ internal sealed class ShopProcess : IAsyncDisposable
         return new ShopProcess(process, address);
     }
 
-    /// <summary>Waits until the program accepts a payment. It returns 503 until it's connected. The concurrent request warms up the 409 response.</summary>
-    public Task WarmUpAsync(int order) => Eventually.BecomesTrueAsync(
-        async () => await Task.WhenAll(PayAsync(order), PayAsync(order)) is [HttpStatusCode.OK, _] or [_, HttpStatusCode.OK],
-        "the application has accepted a payment",
+    /// <summary>Waits until the program registers a user. It returns 503 until it's connected. The concurrent request warms up the 409 response.</summary>
+    public Task WarmUpAsync(string email) => Eventually.BecomesTrueAsync(
+        async () => await Task.WhenAll(RegisterAsync(email), RegisterAsync(email)) is [HttpStatusCode.Created, _] or [_, HttpStatusCode.Created],
+        "the application has registered a user",
         TimeSpan.FromMinutes(1));
 
-    public async Task<HttpStatusCode> PayAsync(int order)
+    public async Task<HttpStatusCode> RegisterAsync(string email)
     {
-        using var response = await _http.PostAsync($"/orders/{order}/pay", content: null);
+        using var response = await _http.PostAsJsonAsync("/users", new User(email));
         return response.StatusCode;
+    }
+
+    public async Task<IEnumerable<string>> GetEmailsAsync()
+    {
+        var users = await _http.GetFromJsonAsync<User[]>("/users");
+        return users!.Select(user => user.Email);
     }
 
     public ValueTask DisposeAsync()
@@ -43,4 +50,6 @@ internal sealed class ShopProcess : IAsyncDisposable
         _http.Dispose();
         return _process.DisposeAsync();
     }
+
+    private sealed record User(string Email);
 }

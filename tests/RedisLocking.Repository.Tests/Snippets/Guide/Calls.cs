@@ -1,21 +1,10 @@
-using Microsoft.AspNetCore.Http;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets.Guide;
 
-/// <summary>The calls that the README and the guide show.</summary>
+/// <summary>The calls that the guide shows.</summary>
 internal static class Calls
 {
-    public static async Task<IResult> PayOnceAsync(ILockProvider locks, int id)
-    {
-        #region guide-by-hand
-        await using var lease = await locks.Mutex(LockName.Format($"order:{id}")).TryAcquireAsync();
-        if (lease is null)
-            return Results.Conflict();
-        return Results.Ok(await PayAsync(id));
-        #endregion
-    }
-
     public static async Task AcquireAsync(ILockProvider locks, CancellationToken ct)
     {
         #region guide-wait
