@@ -67,14 +67,19 @@ def test_the_packages_have_the_version_of_the_product_and_no_dependencies() -> N
     assert run([python(), "-c", wheel]).split() == [version, "None"]
 
 
-def test_the_typescript_package_installs_from_a_fresh_folder(proxy: Proxy, tmp_path: Path) -> None:
-    folder, application = tmp_path / "clone", tmp_path / "application"
+@pytest.mark.parametrize("page", ["docs/service/clients.md", "src/typescript/README.md"])
+def test_the_documented_command_installs_the_typescript_package(page: str, proxy: Proxy, tmp_path: Path) -> None:
+    [command] = re.findall("^npm install .*", examples(page, "sh")[0], re.MULTILINE)
+    folder, application = tmp_path / "src/typescript", tmp_path / "application"
     shutil.copytree(ROOT / "src/typescript", folder, ignore=shutil.ignore_patterns("node_modules", "dist"))
     application.mkdir()
     (application / "package.json").write_text("{}")
     (application / "main.mjs").write_text(f'import {{ LockClient }} from "redislocking";\n{HOLD}')
 
-    run(["npm", "install", "--prefer-offline", "--omit=dev", "--prefix", str(application), str(folder)])
+    # npm 12 blocks install scripts by default, and --ignore-scripts has that effect in earlier versions.
+    install = command.replace("CLONE", "..") + " --ignore-scripts"
+    settings = ["npm_config_prefer_offline=true", "npm_config_omit=dev"]
+    run(["env", "--chdir", str(application), *settings, "sh", "-c", install])
 
     assert_holds_a_lock(["node", str(application / "main.mjs")], proxy)
 
