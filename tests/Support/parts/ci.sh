@@ -10,7 +10,8 @@
 #   Category=Databases           the "databases" command, on MongoDB
 #
 # It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, .NET 11, the newest Redis and Valkey, the native
-# executable of the tool, the clients and the linters. "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
+# executable of the tool, the clients, the demo and the linters.
+# "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE
@@ -30,10 +31,15 @@ run_command suite ci
 # The short commands come last, because they use the build of the suite.
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
 
+. tests/Support/parts/jobs.sh
+
+# The demo runs after the suite, whose build must start the compiler server at a low priority.
+measure demo run_command demo
+suite=ci stop_compiler
+
 # It uses both cores, as a user's "dotnet test" does.
 measure sdk-only run_command sdk-only --no-build
 
-. tests/Support/parts/jobs.sh
 tune_for_short_programs
 suite=ci run_queue 2 <<JOBS || stop "A command did not run to completion."
 run_command net11

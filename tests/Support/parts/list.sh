@@ -8,8 +8,9 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short fault and volume campaigns, and the models' ;;
-    ci) echo '60 min|the build, every tier, lint, MongoDB, servers, native, clients, sdk-only and net11' ;;
+    ci) echo '60 min|the build, every tier, lint, MongoDB, servers, native, clients, demo, sdk-only and net11' ;;
     full) echo '2 h|ci, all tests on the oldest supported client, all outage cases, MySQL, models, alerts, kubernetes, pods and wine' ;;
+    demo) echo '2 min|the demo as a user runs it, including its first Debug build' ;;
     sdk-only) echo '5 min|the demo and "dotnet test" in a sandbox that has only the SDK' ;;
     net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
     wine) echo '20 min|the demo, the tool, and the quick tests of all five parts on the Windows runtime' ;;
@@ -65,7 +66,7 @@ print_target() {
 [ $# -eq 0 ] || usage "'$1' is not an option."
 
 echo "Commands, with their duration on two cores after the build:"
-for target in system campaign ci full sdk-only net11 wine databases servers native clients alerts kubernetes pods lint models coverage faults simulate; do
+for target in system campaign ci full demo sdk-only net11 wine databases servers native clients alerts kubernetes pods lint models coverage faults simulate; do
   print_target $target
 done
 

@@ -12,13 +12,13 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) mongodb servers native clients scripts sdk-only net11 lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) mongodb servers native clients scripts demo sdk-only net11 lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
     models) echo spin gcc ;;
     lint) echo git shellcheck actionlint node npm eslint ;;
-    simulate) echo dotnet git ;;
+    demo | simulate) echo dotnet git ;;
     faults | local | least | outages) echo dotnet redis-server ;;
     dotnet-test) echo dotnet redis-server git ;;
     databases) needs_of mongodb && needs_of mysql ;;
