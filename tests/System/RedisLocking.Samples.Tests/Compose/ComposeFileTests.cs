@@ -29,6 +29,11 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
         File.Services.SelectMany(service => service.Value.Ports.Select(port => (service.Key, port)))
             .ShouldBe([("redis", "127.0.0.1:6379:6379"), ("locks", "127.0.0.1:8081:8080"), ("nginx", "127.0.0.1:8080:80")]);
 
+    // On its first start, PostgreSQL runs a temporary server that listens only on a Unix socket.
+    [Fact]
+    public void Compose_checks_the_health_of_PostgreSQL_over_TCP() =>
+        File.Services["postgres"].Healthcheck!.Test.Take(4).ShouldBe(["CMD", "pg_isready", "--host", "127.0.0.1"]);
+
     [Fact]
     public void Compose_services_wait_for_healthy_dependencies()
     {
