@@ -37,9 +37,8 @@ public sealed class PackedClone : IAsyncLifetime
         // Third-party packages are already in the local cache, because these tests were restored.
         ["NUGET_FALLBACK_PACKAGES"] = MachinePackageCache,
         ["NuGetAudit"] = "false",
-        // Don't leave build processes running.
+        // A reused build node would keep the output streams open.
         ["MSBUILDDISABLENODEREUSE"] = "1",
-        ["UseSharedCompilation"] = "false",
     };
 
     /// <summary>Gets the output of <c>dotnet pack</c>.</summary>
