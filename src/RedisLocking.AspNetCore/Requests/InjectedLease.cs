@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Requests;
@@ -31,12 +32,19 @@ internal class InjectedLease(Func<ILockLease?> getLease, LockedRequest? request)
     public static ILockLease Create(IServiceProvider services)
     {
         var lease = services.GetRequiredService<ILockLeaseAccessor>().Lease;
-        var request = LockedRequest.FromContext(services.GetService<IHttpContextAccessor>()?.HttpContext);
+        var context = services.GetService<IHttpContextAccessor>()?.HttpContext;
+        var request = LockedRequest.FromContext(context);
 
         // Injection must succeed without a lease if the lock is acquired after model binding, or if the handler validates a missing value.
         var allowsMissingLease = request is { NeedsBindingForNames: true } or { EndpointLock.NameReader.Rules.NeverRejects: true };
         if (lease is null && !allowsMissingLease)
-            throw CreateNoLeaseException(request);
+        {
+            if (context is null || !ConflictFormFilter.IsShowing(context))
+                throw CreateNoLeaseException(request);
+
+            // A page that displays a conflict still receives its services and handler arguments. A service might cast the lease to IReadWriteLease.
+            return new ReadWrite(() => throw CreateConflictFormException(), request);
+        }
 
         // The request's lease changes if model binding adds a lock, so it's looked up on each use. Any other lease is used as it is.
         var isLeaseOfRequest = request is not null && request.HandlerLease == lease;
@@ -61,6 +69,10 @@ internal class InjectedLease(Func<ILockLease?> getLease, LockedRequest? request)
     // If the lock isn't acquired yet, the endpoint's policy determines which kind of lease it will have.
     private static bool IsReadWrite(ILockLease? lease, LockedRequest? request) =>
         lease is null ? request!.EndpointLock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
+
+    private static InvalidOperationException CreateConflictFormException() => new(
+        $"The injected {nameof(ILockLease)} can't be used, because {nameof(LockedAttribute.ShowConflictInForm)} renders the page without its lock. "
+        + $"Use the lease only in the handler, or inject {nameof(ILockLeaseAccessor)} and check whether its {nameof(ILockLeaseAccessor.Lease)} is null.");
 
     private static InvalidOperationException CreateNoLeaseException(LockedRequest? request)
     {
