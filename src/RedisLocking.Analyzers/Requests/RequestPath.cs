@@ -79,9 +79,14 @@ internal static class RequestPath
         return new PlaceholderError($"refers to '{segments[index]}'; {owner.Name} {NameList.Format("property", names)}", replacement);
     }
 
-    private static PlaceholderError CreateNotSingleValueError(ITypeSymbol type) =>
-        new($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; "
-            + $"specify one of its properties: it {ListProperties(type)}");
+    private static PlaceholderError CreateNotSingleValueError(ITypeSymbol type)
+    {
+        // A property of a collection, such as Count, doesn't identify its elements.
+        var remedy = IsCollection(type)
+            ? "to lock each element, remove this template and pass the distinct names to ILockProvider.AllOf in the handler"
+            : $"specify one of its properties: it {ListProperties(type)}";
+        return new PlaceholderError($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; {remedy}");
+    }
 
     private static string ListProperties(ITypeSymbol type) =>
         NameList.Format("property", [.. GetReadableProperties(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);

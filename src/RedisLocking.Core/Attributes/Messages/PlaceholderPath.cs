@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
@@ -42,12 +43,7 @@ internal sealed class PlaceholderPath
         _hasCanonicalForm = TypesWithCanonicalForm.Contains(type);
         _format = DateTypes.Contains(type) ? "O" : null;
         if (type.IsByRefLike || !ValueText.HasCustomFormat(type))
-        {
-            throw new LockedMessageException(
-                message,
-                $"{placeholder} is a {type.Name}, which is not a single value; "
-                + $"specify one of its properties, as in {{{placeholder.Path}.…}}. {type.Name} has {DescribeProperties(type)}");
-        }
+            throw new LockedMessageException(message, DescribeInvalidType(type, placeholder));
     }
 
     /// <summary>
@@ -75,6 +71,15 @@ internal sealed class PlaceholderPath
         var legacyText = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
         var canonicalText = _hasCanonicalForm ? ValueText.Format(value) : legacyText;
         return new PlaceholderValue(canonicalText, legacyText);
+    }
+
+    private static string DescribeInvalidType(Type type, LockPlaceholder placeholder)
+    {
+        // A property of a collection, such as Count, doesn't identify its elements.
+        var remedy = type.IsAssignableTo(typeof(IEnumerable))
+            ? "to lock each element, remove this template and pass the distinct names to ILockProvider.AllOf in the handler"
+            : $"specify one of its properties, as in {{{placeholder.Path}.…}}. {type.Name} has {DescribeProperties(type)}";
+        return $"{placeholder} is a {type.Name}, which is not a single value; {remedy}";
     }
 
     private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder)
