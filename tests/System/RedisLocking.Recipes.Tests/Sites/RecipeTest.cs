@@ -11,6 +11,12 @@ public abstract class RecipeTest(RedisServerFixture redis) : IAsyncDisposable
     /// <summary>Gets or sets a value indicating whether new instances call <c>AddRedisLocks</c> and <c>AddFence</c>.</summary>
     protected bool UsesLibrary { get; set; } = true;
 
+    /// <summary>Gets or sets a value indicating whether new instances store idempotent responses in the database.</summary>
+    protected bool StoresResponsesInDatabase { get; set; }
+
+    /// <summary>Gets or sets the name of the database that new instances use.</summary>
+    protected string DatabaseName { get; set; } = "shop";
+
     protected WriteFaults Writes { get; } = new();
 
     protected RecordedLog Warnings { get; } = new(LogLevel.Warning);
@@ -34,13 +40,15 @@ public abstract class RecipeTest(RedisServerFixture redis) : IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected string GetSqliteConnectionString(string name) => $"Data Source={_folder.FullName}/{name}.db;Pooling=false";
+    protected string GetDatabasePath(string name) => Path.Combine(_folder.FullName, $"{name}.db");
+
+    protected string GetSqliteConnectionString(string name) => $"Data Source={GetDatabasePath(name)};Pooling=false";
 
     protected async Task<WebApplication> StartAsync(Action<WebApplication>? map = null, Action<WebApplicationBuilder>? configure = null)
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--hostBuilder:reloadConfigOnChange=false"]);
         builder.Services.AddSingleton<ILoggerFactory>(Warnings).AddSingleton(Writes);
-        builder.Services.AddDbContextFactory<ShopDb>(options => options.UseSqlite(GetSqliteConnectionString("shop")));
+        builder.Services.AddDbContextFactory<ShopDb>(options => options.UseSqlite(GetSqliteConnectionString(DatabaseName)));
         if (UsesLibrary)
             AddLibrary(builder);
         configure?.Invoke(builder);
@@ -91,6 +99,6 @@ public abstract class RecipeTest(RedisServerFixture redis) : IAsyncDisposable
             options.KeyPrefix = _folder.Name;
             options.OperationDeadline = TestTimeouts.ServerCall;
         });
-        builder.AddFence<ShopDb>();
+        builder.AddFence<ShopDb>(options => options.StoreAnswers = StoresResponsesInDatabase);
     }
 }
