@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Availability;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
@@ -49,6 +50,9 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     /// <inheritdoc cref="ContentionServices.StripeCount"/>
     public int StripeCount { get; init; } = 64;
 
+    /// <inheritdoc cref="ThreadPoolProbe.WasStarved"/>
+    public Func<TimeSpan, bool> WasPoolStarved { get; init; } = ThreadPoolProbe.Shared.WasStarved;
+
     /// <summary>Gets the lease settings for callers that don't specify any.</summary>
     public LeaseTerms Defaults { get; } = LeaseTerms.Create(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
 
@@ -63,6 +67,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
         Rules = new FlowRules(options.Deadlocks, Logger, CreateLockOrderMonitorIfEnabled()),
     };
+
+    public OverloadPolicy CreateOverloadPolicy() => new(WasPoolStarved, options.OperationDeadline, options.MaxOutage);
 
     /// <summary>Waits for queued log entries and measurements. The timeout is in real time, because an injected clock might be paused.</summary>
     public async Task FlushTelemetryAsync()

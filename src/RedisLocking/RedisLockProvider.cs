@@ -159,6 +159,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _services = new ContentionServices(_host, ids, _wakeChannel, _sweeper, options)
         {
             Acks = _acks,
+            Overload = setup.CreateOverloadPolicy(),
             StripeCount = setup.StripeCount,
             Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),

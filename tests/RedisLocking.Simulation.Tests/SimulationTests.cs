@@ -18,6 +18,9 @@ public sealed class SimulationTests
     [Theory]
     [Tier.System, CpuIntensive]
     [InlineData("13880")] // A handoff message arrives during shutdown, while the holder is still working.
+    [InlineData("109883")] // The reply to an extended call reports a holder that has long since released the lock.
+    [InlineData("114863")] // A request times out after an overload has ended, but before its next poll.
+    [InlineData("147403")] // An overdue request for a permit outlasts multiple coordinators during an overload.
     [InlineData("262436")] // A request resumes after a long pause and is rejected before its lease's timer fires.
     [InlineData("338561")] // A handoff message arrives while its provider closes.
     [InlineData("358279")] // The split votes of a quorum use up the operation deadline, although no server has failed.
@@ -55,7 +58,7 @@ public sealed class SimulationTests
             "receives 'v1", "receives 'alert", "receives 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
             "it was not sent", "the connection broke", "did not respond in time", "cannot reach", "pauses", "crashes", "exits", "closes its session",
             "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
-            "as an upgrade", "in a session", "acquires the lock", "gets a conflict", "is canceled",
+            "has an Overload", "for an attribute", "as an upgrade", "in a session", "acquires the lock", "gets a conflict", "is canceled",
             "gets LockUnavailableException", "releases its lost lease", "returns False",
         ];
         expected.Where(words => !trace.Contains(words, StringComparison.Ordinal)).ShouldBeEmpty();

@@ -14,7 +14,7 @@ internal static partial class RequestLog
     [LoggerMessage(1, LogLevel.Debug, "A request to {Route} was rejected because another caller holds its lock", EventName = "Refused")]
     public static partial void RejectedConflict(this ILogger logger, string route);
 
-    [LoggerMessage(2, LogLevel.Warning, "A request to {Route} was rejected because the lock store is unavailable", EventName = "RefusedUnavailable")]
+    [LoggerMessage(2, LogLevel.Warning, "A request to {Route} was rejected because a call to the lock store failed", EventName = "RefusedUnavailable")]
     public static partial void RejectedUnavailable(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(3, LogLevel.Warning,
@@ -154,7 +154,7 @@ internal static partial class RequestLog
     public static partial void PreviousStoreCheckFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(33, LogLevel.Warning,
-        "A request failed with 503 because it lost its lock or the lock store is unavailable", EventName = "EndedUnavailable")]
+        "A request failed with 503 because it lost its lock or a call to the lock store failed", EventName = "EndedUnavailable")]
     public static partial void FailedUnavailable(this ILogger logger, Exception failure);
 
     [LoggerMessage(50, LogLevel.Warning, "A request failed with 503 because the versioned store is unavailable")]

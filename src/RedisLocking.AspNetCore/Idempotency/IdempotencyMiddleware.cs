@@ -191,6 +191,7 @@ internal sealed class IdempotencyMiddleware(
     private async Task<(ILockLease? Lease, Verdict Verdict)> AcquireAndGetVerdictAsync(
         IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
+        RequestAcquisition.Enter();
         var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.LeaseOptions);
         var startedAt = _time.GetTimestamp();

@@ -7,7 +7,8 @@ internal class GatedCall(TimeSpan deadline)
     /// <summary>The minimum time that an attempt needs. With less time left, it would probably time out, and it would be unknown whether it ran.</summary>
     public static readonly TimeSpan MinAttemptTime = TimeSpan.FromMilliseconds(5);
 
-    public TimeSpan Deadline => deadline;
+    /// <summary>Gets the time at which the call fails. It doesn't change while the call is in a backlog.</summary>
+    public TimeSpan Deadline { get; protected set; } = deadline;
 
     public CallPriority Priority { get; init; } = CallPriority.Normal;
 
@@ -31,6 +32,9 @@ internal class GatedCall(TimeSpan deadline)
 
     /// <summary>Gets or sets the cause of the outage if the call stopped waiting without being admitted, and otherwise null.</summary>
     public string? OutageReason { get; set; }
+
+    /// <summary>Gets or sets the state of the server at the time when <see cref="OutageReason"/> was set.</summary>
+    public AvailabilityState OutageState { get; set; }
 
     /// <summary>Gets or sets how the last wait in a backlog has affected the call.</summary>
     public BacklogEffect BacklogEffect { get; set; }

@@ -181,6 +181,7 @@ internal sealed class ServerOutage
     {
         held.Call.BacklogEffect = effect;
         held.Call.OutageReason = _reason;
+        held.Call.OutageState = State;
         held.Resume(isAdmitted: false);
     }
 

@@ -111,7 +111,8 @@ public sealed class RedisLockOptions : IRedisOptions
     /// <value>Zero or more. The default is 15 s. After a longer outage, an idempotent response isn't stored, and a retry runs the handler again.</value>
     /// <remarks>
     /// With zero, the wait fails as soon as an operation fails. If the first attempt to connect fails, the value is ignored until the provider has
-    /// connected. It also limits the wait for <see cref="ReplicaAcks"/>.
+    /// connected. It also limits the wait for <see cref="ReplicaAcks"/>, and how long a <c>[Locked]</c> or <c>[Idempotent]</c> request waits for a reply
+    /// while the thread pool is starved.
     /// </remarks>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 

@@ -1,3 +1,4 @@
+using RedisLocking.Availability;
 using RedisLocking.Core.Locks;
 using RedisLocking.Deadlocks;
 using RedisLocking.Leases;
@@ -60,6 +61,12 @@ internal sealed class ContentionServices
 
     /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks { get; init; }
+
+    /// <summary>
+    /// Gets the policy for requests in an overloaded process, or null for a quorum. A quorum can't poll for the result of a lost attempt, and the votes
+    /// of that attempt could cause a conflict for the next one.
+    /// </summary>
+    public OverloadPolicy? Overload { get; init; }
 
     /// <summary>Repeatedly removes a lease ID from a lock and its queue in the background, because a delayed call might still add it.</summary>
     public void Sweep(ILockStore store, LockKeys keys, string leaseId)

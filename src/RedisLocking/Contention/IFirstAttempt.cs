@@ -8,5 +8,5 @@ namespace RedisLocking.Contention;
 internal interface IFirstAttempt
 {
     /// <inheritdoc cref="ICallQueue.Send"/>
-    void Send(BatchedCall call);
+    void Send(LockCoordinator call);
 }

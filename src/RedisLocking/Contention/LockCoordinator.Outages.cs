@@ -21,6 +21,8 @@ internal partial class LockCoordinator
     /// <summary>Gets the failure to report to a caller that times out during the current Redis outage, or null if there's none.</summary>
     public StoreFailure? OutageFailure => _outage?.Failure;
 
+    private TimeSpan OutageDuration => _outage is { } outage ? Now - outage.Since : TimeSpan.Zero;
+
     /// <summary>Handles a failed poll, join or keep-alive. If the ID no longer waits, removes any queue entry that the call might have added.</summary>
     /// <param name="id">The lease ID that the call sent.</param>
     /// <param name="joinsQueue">Whether the call was to add the ID to the queue.</param>
@@ -122,7 +124,7 @@ internal partial class LockCoordinator
     private Step FailLateGrant_NeedsGate()
     {
         var reason = $"the reply took longer than the TTL of {InitialTtl.TotalMilliseconds:0} ms";
-        return FailAttempt_NeedsGate(new StoreFailure(reason, mayHaveRun: true, innerException: null));
+        return FailAttempt_NeedsGate(new StoreFailure(reason, mayHaveRun: true, innerException: null) { MayBeLocal = true });
     }
 
     /// <summary>
@@ -138,7 +140,7 @@ internal partial class LockCoordinator
         }
 
         var isFirstFailure = OutageFailure is null;
-        _outage = new Outage(_outage?.Since ?? Now, failure);
+        _outage = new Outage(_outage?.Since ?? Now, failure) { IsOverload = IsOverload_NeedsGate(failure) };
         _queueEntry!.ScheduleRetry(Now);
         var failed = TakeOverdue_NeedsGate(failure);
         var step = LeaveIfNoWaiters_NeedsGate();
@@ -146,19 +148,26 @@ internal partial class LockCoordinator
     }
 
     /// <summary>Returns whether any caller keeps waiting after <paramref name="failure"/>.</summary>
-    private bool HasWaiterForOutage_NeedsGate(StoreFailure failure) => CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt);
+    private bool HasWaiterForOutage_NeedsGate(StoreFailure failure)
+    {
+        var isOverdue = SelectOverdue_NeedsGate(failure);
+        return CanWaitOut_NeedsGate(failure) && Waiters.Any(waiter => !isOverdue(waiter));
+    }
 
     /// <summary>Returns whether callers that have time left keep waiting after <paramref name="failure"/>.</summary>
-    protected bool CanWaitOut_NeedsGate(StoreFailure failure)
-    {
-        var outageDuration = Now - _outage?.Since;
-        return _kind.CanWaitOut(failure, outageDuration ?? TimeSpan.Zero);
-    }
+    protected bool CanWaitOut_NeedsGate(StoreFailure failure) => _kind.CanWaitOut(failure, OutageDuration);
 
     /// <summary>Represents a period in which the coordinator's calls fail.</summary>
     /// <param name="Since">
     /// The time at which the first call failed. The send time isn't used, because this process might have been paused since then.
     /// </param>
-    /// <param name="Failure">The failure to report to a caller that times out. Null while the first call is being retried.</param>
-    private sealed record Outage(TimeSpan Since, StoreFailure? Failure);
+    /// <param name="Failure">The failure to report to a caller that times out. Null while the first call is being retried or extended.</param>
+    private sealed record Outage(TimeSpan Since, StoreFailure? Failure)
+    {
+        /// <summary>Gets a value indicating whether an overload of this process explained the failure when it occurred.</summary>
+        public bool IsOverload { get; init; }
+
+        /// <summary>Gets or sets the time at which a deadline was first extended since the last failure, or null if none was.</summary>
+        public TimeSpan? ExtendedAt { get; set; }
+    }
 }

@@ -61,7 +61,10 @@ internal partial class LockCoordinator : IWakeable
     protected Step JoinQueue_NeedsGate(bool inFront = false)
     {
         CreateQueueEntryWithNewId_NeedsGate(inFront);
-        return IsShared || inFront ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
+
+        // The deadline of a batch can't be extended.
+        var joinsAlone = IsShared || inFront || HasExtendedCall;
+        return joinsAlone ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
     }
 
     private QueueEntry CreateQueueEntryWithNewId_NeedsGate(bool inFront)
@@ -112,6 +115,7 @@ internal partial class LockCoordinator : IWakeable
                 IsInFront = _queueEntry!.IsInFront,
                 Priority = isRetry ? CallPriority.WaiterRetry : CallPriority.Normal,
                 IsNeeded = _queueEntry.IsCurrent,
+                Extender = this,
             };
             _queueEntry.OnSent(sentAt);
             if (joinsQueue)
@@ -217,8 +221,10 @@ internal partial class LockCoordinator : IWakeable
     private Step ContinueWaiting_NeedsGate(TimeSpan holderTtl)
     {
         _holderExpiresAt = Now + holderTtl;
-        _outage = null;
+        if (HasExtendedCall)
+            _queueEntry!.AwaitNextReply(Now);
         var rejected = TakeOverdue_NeedsGate(failure: null);
+        _outage = null;
         var step = LeaveIfNoWaiters_NeedsGate();
         return AddRejections_NeedsGate(step, rejected, failure: null);
     }

@@ -235,7 +235,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             if (!waiter.IsIn_NeedsGate(this))
                 return;
 
-            if (MustAwaitReply_NeedsGate(out step))
+            if (MustAwaitReply_NeedsGate(waiter, out step))
             {
                 waiter.IsLastAttempt = true;
             }
@@ -252,12 +252,16 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     /// <summary>
     /// Returns whether a waiter that times out now becomes overdue. During an outage it doesn't, because it receives the outage's failure instead.
+    /// If the calls fail only because this process is overloaded, a request waits for the retry that is already scheduled.
     /// </summary>
+    /// <param name="waiter">The waiter.</param>
     /// <param name="poll">The step that requests the reply for the overdue waiter. It does nothing if a call is already in progress.</param>
-    public bool MustAwaitReply_NeedsGate(out Step poll)
+    public bool MustAwaitReply_NeedsGate(Waiter waiter, out Step poll)
     {
         poll = Step.None;
-        return OutageFailure is null && NeedsReply_NeedsGate(out poll);
+        if (_outage is { Failure: not null } outage)
+            return waiter.IsRequest && outage.IsOverload;
+        return NeedsReply_NeedsGate(out poll);
     }
 
     /// <summary>Returns whether the state of the lock is unknown until the next reply.</summary>
@@ -319,9 +323,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Rejects the overdue waiters after an attempt found the lock held, and joins the queue in Redis for the others.</summary>
     private Step HandleConflict_NeedsGate(TimeSpan holderExpiresAt)
     {
-        _outage = null;
         _holderExpiresAt = holderExpiresAt;
         var rejected = TakeOverdue_NeedsGate(failure: null);
+        _outage = null;
         Step next;
         if (Waiters.Count > 0)
             next = JoinQueue_NeedsGate();
@@ -361,7 +365,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     }
 
     /// <summary>Removes and returns the waiters that don't wait for another call. Called when a call has completed or failed.</summary>
-    protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.IsLastAttempt);
+    protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(SelectOverdue_NeedsGate(failure));
 
     /// <summary>Removes and returns the waiters that receive <paramref name="failure"/>. Called when the coordinator can't continue.</summary>
     protected virtual List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) => Waiters.RemoveAll(static _ => true);

@@ -100,6 +100,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>Gets the maximum length of a <see cref="Turn"/>, which is <see cref="RedisLockOptions.MaxTurn"/> with its default applied.</summary>
     public TimeSpan MaxTurn => services.MaxTurn;
 
+    /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
+    public TimeSpan MaxOutage => services.MaxOutage;
+
     /// <summary>
     /// Returns whether a caller that has time left keeps waiting after a failure. If the store was never reachable, a configuration error is more
     /// likely than an outage, so the caller fails.
@@ -114,6 +117,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
         // MaxOutage limits the wait for Redis, but not the wait behind other callers after Redis has recovered.
         return outage < services.MaxOutage || failure.BacklogEffect == BacklogEffect.UsedUpTime;
     }
+
+    /// <inheritdoc cref="OverloadPolicy.KeepsWaiting"/>
+    public bool CanWaitOutOverload(TimeSpan waited) => !Host.IsClosing && !store.WasNeverReachable && services.Overload?.KeepsWaiting(waited) is true;
 
     /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
     public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);

@@ -107,7 +107,12 @@ internal sealed class LockStore : ILockStore
         var keys = request.Keys;
         var ttl = LeaseClock.ToMilliseconds(request.Ttl);
         RedisValue[] arguments = [request.LeaseId, ttl, request.TokenCount, joinMode, _handoffWindow, _wakeChannelPrefix, _queueTtl, _providerStartedAt];
-        var call = new RedisCall(_scripts.Poll, GetScriptKeys, request.Deadline) { Priority = request.Priority, IsNeeded = request.IsNeeded };
+        var call = new RedisCall(_scripts.Poll, GetScriptKeys, request.Deadline)
+        {
+            Priority = request.Priority,
+            IsNeeded = request.IsNeeded,
+            Extender = request.Extender,
+        };
         var result = await _runner.TryRunAsync(call, arguments).ConfigureAwait(false);
         return result.Failure is { } failure ? new(failure) : new(AcquireReply.From(result.GetReply()));
 

@@ -43,7 +43,7 @@ internal sealed partial class LockTable
             var isLastAttempt = wait == TimeSpan.Zero;
             if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn).ToLeaseTask(keys.Name, wait, onConflict);
-            caller = new Caller(wait, onConflict, cancellationToken);
+            caller = new Caller(wait, onConflict, cancellationToken) { StartedAt = now };
             step = Join_NeedsGate(stripe, kind, keys, terms, caller, isLastAttempt, ref coordinator);
             if (step.Action == Step.StepAction.Attempt)
                 coordinator.FirstAttempt = firstAttempt;
@@ -80,12 +80,11 @@ internal sealed partial class LockTable
 
     /// <summary>Adds a coordinator for a lock that is requested together with others in a single call.</summary>
     /// <param name="redisLock">The lock.</param>
-    /// <param name="caller">Receives the waiter that the new coordinator completes, or null if no coordinator was added.</param>
+    /// <param name="caller">The waiter that the new coordinator completes.</param>
     /// <param name="conflict">Receives a conflict if an existing coordinator knows that the lock is held, and otherwise null.</param>
     /// <returns>The new coordinator, or null if this process already has one for the lock.</returns>
-    public LockCoordinator? TryAddCoordinator(RedisLock redisLock, out Caller? caller, out LockAttempt? conflict)
+    public LockCoordinator? TryAddCoordinator(RedisLock redisLock, Caller caller, out LockAttempt? conflict)
     {
-        caller = null;
         conflict = null;
         var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
@@ -98,7 +97,6 @@ internal sealed partial class LockTable
             }
 
             var created = stripe.Add_NeedsGate(new LockCoordinator(redisLock.Kind, stripe, redisLock.Keys, redisLock.Terms));
-            caller = new Caller(TimeSpan.Zero, OnConflict.ReturnNull, CancellationToken.None);
             _ = created.Join_NeedsGate(caller, redisLock.Terms, isLastAttempt: true); // The first waiter's step is empty.
             return created;
         }

@@ -205,7 +205,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     {
         if (Group is null)
             return null;
-        return _queue.TakeOverdue_NeedsGate(this, failure);
+        return failure is null ? _queue.TakeOverdue_NeedsGate(replied: this) : _queue.TakeOverdueAfterFailure_NeedsGate(this, failure);
     }
 
     protected override List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure)
@@ -214,6 +214,8 @@ internal sealed class PermitCoordinator : LockCoordinator
             return null;
         return _queue.OnFailed_NeedsGate(this, failure, CanWaitOut_NeedsGate(failure));
     }
+
+    protected override bool HasWaiter_NeedsGate(Func<Waiter, bool> predicate) => Group is not null && _queue.HasWaiter_NeedsGate(predicate);
 
     private bool MayPassAt(TimeSpan now)
     {

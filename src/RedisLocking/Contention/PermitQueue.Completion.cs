@@ -16,7 +16,7 @@ internal sealed partial class PermitQueue
 {
     private bool _hasOverdueWaiters;
 
-    /// <summary>Indicates whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
+    /// <summary>Indicates whether an overdue waiter might need another call, because a coordinator was withdrawn or its call was too late.</summary>
     private bool _needsReplacementCall;
 
     public void TimeOut(WaiterGroup group, Waiter waiter)
@@ -28,7 +28,7 @@ internal sealed partial class PermitQueue
             if (!waiter.IsIn_NeedsGate(group))
                 return;
             coordinator = GetCoordinator(group);
-            if (coordinator.MustAwaitReply_NeedsGate(out step))
+            if (coordinator.MustAwaitReply_NeedsGate(waiter, out step))
             {
                 _hasOverdueWaiters = true;
                 waiter.IsLastAttempt = true;
@@ -94,34 +94,42 @@ internal sealed partial class PermitQueue
     {
         WithdrawForReplacement_NeedsGate(coordinator);
         if (canWaitOut)
-            return TakeOverdue_NeedsGate(replied: null, failure);
+            return TakeOverdueAfterFailure_NeedsGate(coordinator, failure);
         return TakeAll_NeedsGate();
     }
 
-    /// <summary>
-    /// Removes and returns the overdue waiters after a call has completed. If the call succeeded, waiters that another pending call
-    /// might still serve remain in the queue.
-    /// </summary>
-    /// <param name="replied">
-    /// The coordinator whose call has just reported that its entry is still in the Redis queue, if any. It's ignored if the call failed.
-    /// </param>
-    /// <param name="failure">The failure of the call, or null if it succeeded.</param>
-    public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)
+    /// <summary>Removes and returns the overdue waiters after a failed call, except for the requests that wait out an overload.</summary>
+    public List<Waiter>? TakeOverdueAfterFailure_NeedsGate(PermitCoordinator coordinator, StoreFailure failure)
     {
         List<Waiter>? rejected = null;
         if (_hasOverdueWaiters)
         {
-            if (failure is null)
-                AddQueueEntries_NeedsGate();
+            var isOverdue = coordinator.SelectOverdue_NeedsGate(failure);
+            _hasOverdueWaiters = false;
+            foreach (var group in _groups.ToArray())
+                RemoveOverdue_NeedsGate(group, group.Waiters.First, isOverdue, ref rejected);
+        }
+
+        Reconcile_NeedsGate();
+        return rejected;
+    }
+
+    /// <summary>Removes and returns the overdue waiters after a successful call, except for those that another pending call might still serve.</summary>
+    /// <param name="replied">The coordinator whose call has just reported that its entry is still in the Redis queue, if any.</param>
+    public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied)
+    {
+        List<Waiter>? rejected = null;
+        if (_hasOverdueWaiters)
+        {
+            var isOverdue = replied?.SelectOverdue_NeedsGate(failure: null) ?? (static waiter => waiter.IsLastAttempt);
+            AddQueueEntries_NeedsGate();
             _hasOverdueWaiters = false;
             for (var node = _groups.First; node is not null;)
             {
                 var group = node.Value;
                 node = node.Next;
-                var firstUnserved = group.Waiters.First;
-                if (failure is null)
-                    firstUnserved = SkipWaitersAwaitingReply_NeedsGate(group, replied);
-                RemoveOverdue_NeedsGate(group, firstUnserved, ref rejected);
+                var firstUnserved = SkipWaitersAwaitingReply_NeedsGate(group, replied);
+                RemoveOverdue_NeedsGate(group, firstUnserved, isOverdue, ref rejected);
             }
         }
 
@@ -152,17 +160,22 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>Moves the group's overdue waiters, starting at <paramref name="first"/>, to <paramref name="rejected"/>, which is created on demand.</summary>
-    private void RemoveOverdue_NeedsGate(WaiterGroup group, Waiter? first, ref List<Waiter>? rejected)
+    private void RemoveOverdue_NeedsGate(WaiterGroup group, Waiter? first, Func<Waiter, bool> isOverdue, ref List<Waiter>? rejected)
     {
         var waiter = first;
         while (waiter is not null)
         {
             var next = waiter.Next;
-            if (waiter.IsLastAttempt)
+            if (isOverdue(waiter))
             {
                 Remove_NeedsGate(group, waiter);
                 rejected ??= [];
                 rejected.Add(waiter);
+            }
+            else if (waiter.IsLastAttempt)
+            {
+                _hasOverdueWaiters = true;
+                _needsReplacementCall = true;
             }
 
             waiter = next;

@@ -48,7 +48,7 @@ internal sealed partial class PermitQueue
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddCoordinatorsForReaders_NeedsGate(inFront: hasWaited);
 
-        var overdue = TakeOverdue_NeedsGate(replied: null, failure: null);
+        var overdue = TakeOverdue_NeedsGate(replied: null);
         return step with { RejectedWaiters = overdue };
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class PermitQueue
         _othersInRequest = [];
 
         GiveOrWithdrawIdleEntries_NeedsGate(failure, now);
-        return TakeOverdue_NeedsGate(replied: null, failure);
+        return failure is null ? TakeOverdue_NeedsGate(replied: null) : TakeOverdueAfterFailure_NeedsGate(source, failure);
     }
 
     /// <summary>Gives each idle entry to a waiter after a token request, withdraws it, or leaves it idle until the next request.</summary>

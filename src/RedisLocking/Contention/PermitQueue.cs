@@ -69,6 +69,8 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         return Step.None;
     }
 
+    public bool HasWaiter_NeedsGate(Func<Waiter, bool> predicate) => _groups.Any(group => group.Waiters.Any(predicate));
+
     private WaiterGroup GetOrAddLastGroup_NeedsGate(LockKind kind, LeaseTerms terms)
     {
         if (_groups.Last?.Value is { } lastGroup && lastGroup.IsFor(kind, terms))

@@ -19,4 +19,7 @@ internal readonly record struct PollRequest(LockKeys Keys, string LeaseId, TimeS
 
     /// <inheritdoc cref="GatedCall.IsNeeded"/>
     public Func<bool>? IsNeeded { get; init; }
+
+    /// <inheritdoc cref="RedisCall.Extender"/>
+    public IDeadlineExtender? Extender { get; init; }
 }

@@ -94,6 +94,9 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
 
     public void OnSent(TimeSpan now) => _pendingCallSentAt = now;
 
+    /// <summary>Makes callers that time out wait for the next scheduled call, because the last reply was already old when it was read.</summary>
+    public void AwaitNextReply(TimeSpan now) => _pendingCallSentAt ??= now;
+
     public void OnReplied(TimeSpan sentAt)
     {
         if (IsLatestCall(sentAt))

@@ -13,7 +13,7 @@ internal static partial class LockLog
     [LoggerMessage(3, LogLevel.Warning, "Lock '{Name}' could not be acquired, and it is unknown whether it is free: {Why}", EventName = "AcquireUnavailable")]
     public static partial void AcquireFailed(this ILogger logger, LockName name, string why);
 
-    [LoggerMessage(26, LogLevel.Warning, "A caller of lock '{Name}' is waiting for Redis to recover: {Reason}")]
+    [LoggerMessage(26, LogLevel.Warning, "A caller of lock '{Name}' continues to wait after a failed call: {Reason}")]
     public static partial void WaitingForRecovery(this ILogger logger, LockName name, string reason);
 
     [LoggerMessage(4, LogLevel.Debug, "Lease {LeaseId} of lock '{Name}' was released. It still held the lock: {StillOurs}", EventName = "Released")]

@@ -86,7 +86,11 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     // slots. It also requires a regular mutex of this provider without ShareHeld, because that option can return a lease that is already held.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
-    private ResentCall CreateCall(RedisScript script, LockName name) => _resender.CreateCall(script, runner.Keys.ForLock(name).Response);
+    private ResentCall CreateCall(RedisScript script, LockName name)
+    {
+        RedisKey[] keys = [runner.Keys.ForLock(name).Response];
+        return new ResentCall(_resender, script, _ => keys) { CanExtend = RequestAcquisition.IsInProgress ? mutexes.CanWaitOutOverload : null };
+    }
 
     private static async Task<RedisResult> RunAsync(ResentCall call, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {

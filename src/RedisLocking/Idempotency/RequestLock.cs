@@ -22,7 +22,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
 
     protected override IFirstAttempt FirstAttempt => this;
 
-    public void Send(BatchedCall call) => _ = SendAsync(call);
+    public void Send(LockCoordinator call) => _ = SendAsync(call);
 
     /// <summary>Returns the records as of the first attempt, or null if a later call determined the outcome of the acquisition.</summary>
     public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
@@ -51,13 +51,17 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         return found;
     }
 
-    private async Task SendAsync(BatchedCall call)
+    private async Task SendAsync(LockCoordinator call)
     {
         call.Deadline = runner.Clock.Now + Kind.Store.OperationDeadline;
         StoreFailure? failure;
         try
         {
-            var scriptCall = new RedisCall(acquireScript, isCluster => PrepareSend(call, isCluster), call.Deadline) { IsNeeded = call.IsNeeded };
+            var scriptCall = new RedisCall(acquireScript, isCluster => PrepareSend(call, isCluster), call.Deadline)
+            {
+                IsNeeded = call.IsNeeded,
+                Extender = call,
+            };
             var result = await runner.TryRunAsync(scriptCall, CreateArguments(call)).ConfigureAwait(false);
             failure = result.Failure;
             if (failure is null)

@@ -34,17 +34,19 @@ internal sealed class MultiLockAcquirer(
     /// accept their keys in one call, or if this process already has a coordinator for one of them. However, if that coordinator is for the same lock
     /// type and knows that the lock is held, the result is a conflict.
     /// </summary>
-    public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
+    public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks, CancellationToken cancellationToken)
     {
+        var startedAt = Now;
         var participants = new List<Participant>(locks.Count);
         try
         {
             foreach (var redisLock in locks)
             {
-                var coordinator = table.TryAddCoordinator(redisLock, out var caller, out var knownConflict);
+                var caller = new Caller(TimeSpan.Zero, OnConflict.ReturnNull, cancellationToken) { StartedAt = startedAt };
+                var coordinator = table.TryAddCoordinator(redisLock, caller, out var knownConflict);
                 if (coordinator is not null)
                 {
-                    participants.Add(new Participant(redisLock, coordinator, caller!));
+                    participants.Add(new Participant(redisLock, coordinator, caller));
                     continue;
                 }
 
@@ -59,7 +61,7 @@ internal sealed class MultiLockAcquirer(
         }
 
         MultiLockAttempt? conflictAttempt = null;
-        var deadline = host.Clock.Now + operationDeadline;
+        var deadline = startedAt + operationDeadline;
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
@@ -69,13 +71,24 @@ internal sealed class MultiLockAcquirer(
                 return null;
             }
 
-            conflictAttempt = await SendAsync(participants, deadline).ConfigureAwait(false);
+            conflictAttempt = await SendAsync(participants, deadline, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
         {
             var failure = ServerErrors.ToFailure(error);
+
+            // If the coordinators retried independently, two requests could each acquire one of the locks, and both would fail.
+            var continuesInOrder = failure is { MayBeLocal: true, MayHaveRun: false }
+                && RequestAcquisition.IsInProgress
+                && locks[0].Kind.CanWaitOutOverload(waited: TimeSpan.Zero);
+            if (continuesInOrder)
+            {
+                Withdraw(participants);
+                return null;
+            }
+
             foreach (var participant in participants)
-                participant.LockCoordinator.OnFailure(failure, deadline);
+                participant.FailAttempt(failure, deadline);
         }
 
         if (conflictAttempt is not null)
@@ -101,12 +114,16 @@ internal sealed class MultiLockAcquirer(
     }
 
     /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
-    private async Task<MultiLockAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline)
+    private async Task<MultiLockAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline, CancellationToken cancellationToken)
     {
         var sent = host.Clock.Now;
         var arguments = CreateArguments(participants);
-        var result = await runner.RunAsync(acquireScript, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
-        var reply = (RedisResult[])result!;
+        var call = new RedisCall(acquireScript, isCluster => CreateKeys(participants, isCluster), deadline)
+        {
+            Extender = new JointExtender(participants, cancellationToken),
+        };
+        var result = await runner.TryRunAsync(call, arguments).ConfigureAwait(false);
+        var reply = (RedisResult[])result.GetReply()!;
 
         // On success, the reply contains 0 and the first fencing token. Otherwise, it contains the one-based position of the lock that failed and the
         // number of milliseconds after which that lock might be free. A negative second value indicates an error, and the third value is then its
@@ -174,7 +191,7 @@ internal sealed class MultiLockAcquirer(
         {
             leases = await Task.WhenAll(results).ConfigureAwait(false);
         }
-        catch (LockUnavailableException)
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException)
         {
             await ReleaseAcquiredAsync(results).ConfigureAwait(false);
             throw;
@@ -194,5 +211,27 @@ internal sealed class MultiLockAcquirer(
             await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);
     }
 
-    private sealed record Participant(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller);
+    private sealed record Participant(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller)
+    {
+        public void FailAttempt(StoreFailure failure, TimeSpan deadline)
+        {
+            // A request might keep waiting after the failure, so it must observe its cancellation token from now on.
+            if (Caller.IsRequest)
+                Caller.Arm(Caller.StartedAt);
+            LockCoordinator.OnFailure(failure, deadline);
+        }
+    }
+
+    /// <summary>Extends the deadline of the shared call if every coordinator allows that.</summary>
+    private sealed class JointExtender(List<Participant> participants, CancellationToken cancellationToken) : IDeadlineExtender
+    {
+        public TimeSpan? ExtendDeadline()
+        {
+            if (cancellationToken.IsCancellationRequested)
+                return null;
+
+            var deadlines = participants.ConvertAll(static participant => participant.LockCoordinator.ExtendDeadline());
+            return deadlines.Contains(null) ? null : deadlines.Min();
+        }
+    }
 }

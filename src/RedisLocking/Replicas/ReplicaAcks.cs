@@ -201,6 +201,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             LockProblem = $"was granted, but released again, because {reason}",
             LacksReplicas = failure is null,
             IsPermanent = failure is { IsPermanent: true },
+            MayBeLocal = failure is { MayBeLocal: true },
         };
 
     /// <summary>Represents a lock that the primary has granted, and that replicas must still acknowledge.</summary>

@@ -34,4 +34,25 @@ internal sealed class RedisCall : GatedCall
     /// the thread pool, and an exhausted pool can be the only reason why other calls received no reply.
     /// </summary>
     public bool WaitsDuringOutage => FailureCount > 0 || (!IsInFlight && BlockedThread.Current is null);
+
+    /// <summary>Gets the object that can extend the deadline, or null if the deadline is fixed.</summary>
+    public IDeadlineExtender? Extender { get; init; }
+
+    /// <summary>Extends the deadline if the call is still needed and its <see cref="Extender"/> allows that.</summary>
+    public bool TryExtend()
+    {
+        if (Extender is null || IsNeeded?.Invoke() is false)
+            return false;
+
+        var extended = Extender.ExtendDeadline();
+        Deadline = extended ?? Deadline;
+        return extended is not null;
+    }
+
+    /// <summary>Tries to extend the deadline if too little time is left to send the call.</summary>
+    public void ExtendIfLate(TimeSpan now)
+    {
+        if (Deadline - now <= MinAttemptTime)
+            TryExtend();
+    }
 }

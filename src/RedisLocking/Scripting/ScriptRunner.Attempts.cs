@@ -38,6 +38,10 @@ internal sealed partial class ScriptRunner
             if (!isAdmitted)
                 return new(CreateOutageFailure(call, transientError, startedAt));
 
+            // An admitted call resumes on the thread pool, which can take the rest of its time.
+            if (call.AdmittedBy is not null)
+                call.ExtendIfLate(clock.Now);
+
             // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
             var change = connection.NextChangeAsync();
             var wasCluster = connection.Cluster.IsKnownToBeCluster;
@@ -95,9 +99,15 @@ internal sealed partial class ScriptRunner
 
     private StoreFailure CreateOutageFailure(RedisCall call, string? transientError, TimeSpan startedAt)
     {
-        var reason = connection.Diagnosis ?? transientError ?? call.OutageReason;
+        var knownCause = connection.Diagnosis ?? transientError;
+        var mayBeLocal = knownCause is null && call.OutageState is AvailabilityState.Unresponsive or AvailabilityState.Recovering;
+        var cause = mayBeLocal ? ThreadPoolProbe.StarvationMessage : knownCause;
         var timeout = call.Deadline - startedAt;
-        return new($"{reason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null) { BacklogEffect = call.BacklogEffect };
+        return new($"{cause ?? call.OutageReason}; retried for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null)
+        {
+            BacklogEffect = call.BacklogEffect,
+            MayBeLocal = mayBeLocal,
+        };
     }
 
     /// <summary>Creates the failure that the caller receives for an error that isn't retried.</summary>

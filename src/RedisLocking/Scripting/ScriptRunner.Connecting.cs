@@ -42,7 +42,7 @@ internal sealed partial class ScriptRunner
             // The probe is safe to retry, and the caller's script hasn't been sent.
             await PauseAfterBrokenCallAsync(change, deadline).ConfigureAwait(false);
             if (GetRemaining(deadline) <= GatedCall.MinAttemptTime)
-                return new(new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException));
+                return new(new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException) { MayBeLocal = failure.MayBeLocal });
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class ScriptRunner
         }
         catch (TimeoutException error)
         {
-            throw new StoreFailure(DescribeConnectTimeout(), mayHaveRun: false, error);
+            throw CreateConnectTimeoutFailure(error);
         }
         catch (Exception error) when (!ServerErrors.IsTransient(error))
         {
@@ -86,14 +86,13 @@ internal sealed partial class ScriptRunner
         return await send(client, state).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the most specific known reason why the connection wasn't opened in time.</summary>
-    private string DescribeConnectTimeout()
+    /// <summary>Creates the failure for a connection that wasn't opened in time, with the most specific reason that is known.</summary>
+    private StoreFailure CreateConnectTimeoutFailure(TimeoutException error)
     {
-        if (connection.Diagnosis is { } diagnosis)
-            return diagnosis;
-        if (LastTransientError is { } transientError)
-            return transientError;
-        return ThreadPoolProbe.StarvationMessage
+        var knownCause = connection.Diagnosis ?? LastTransientError;
+        var reason = knownCause
+            ?? ThreadPoolProbe.StarvationMessage
             ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
+        return new StoreFailure(reason, mayHaveRun: false, error) { MayBeLocal = knownCause is null };
     }
 }

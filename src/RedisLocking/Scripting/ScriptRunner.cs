@@ -99,7 +99,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     public StoreFailure CreateTimeoutFailure(bool mayHaveRun)
     {
         var knownCause = LastTransientError ?? connection.Diagnosis;
-        return new StoreFailure(knownCause ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null);
+        return new StoreFailure(knownCause ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null) { MayBeLocal = knownCause is null };
     }
 
     /// <summary>
@@ -107,10 +107,10 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// available. The spare client doesn't depend on the thread pool.
     /// </summary>
     private Task<RedisResult> SendFromThisThreadAsync(
-        IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+        IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
     {
         var client = connection.SelectClient(mainClient);
-        var reply = SendAsync(client, script, keys, arguments, deadline);
+        var reply = SendAsync(client, script, keys, arguments, call);
 
         // A leave script removes a waiter from its queue. Send it through both clients, so that the waiter's next call can't overtake it and find
         // the old queue entry, regardless of which client sends that call. The script is idempotent.
@@ -121,7 +121,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         if (otherClient is null)
             return reply;
 
-        var copy = SendAsync(otherClient, script, keys, arguments, deadline);
+        var copy = SendAsync(otherClient, script, keys, arguments, call);
         return CombineLeavesAsync(reply, copy);
     }
 
@@ -137,29 +137,29 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return await copy.ConfigureAwait(false);
     }
 
-    private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
+    private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call) =>
         script.ChecksMembership
-            ? SendWithMembershipCheckAsync(multiplexer, script, keys, arguments, deadline)
-            : SendWithUndeclaredKeysFallbackAsync(multiplexer, script, keys, arguments, deadline);
+            ? SendWithMembershipCheckAsync(multiplexer, script, keys, arguments, call)
+            : SendWithUndeclaredKeysFallbackAsync(multiplexer, script, keys, arguments, call);
 
     /// <summary>Sends a script. If the server rejects a key that isn't in KEYS, sends the variant of the script that allows such keys.</summary>
     private async Task<RedisResult> SendWithUndeclaredKeysFallbackAsync(
-        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
     {
         try
         {
-            return await EvaluateAsync(multiplexer, script, keys, arguments, deadline).ConfigureAwait(false);
+            return await EvaluateAsync(multiplexer, script, keys, arguments, call).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (script.NeedsUndeclaredKeysFlag(error.Message))
         {
-            ThrowIfLate(clock.Now, deadline);
-            return await EvaluateAsync(multiplexer, script.Flagged, keys, arguments, deadline).ConfigureAwait(false);
+            PrepareResend(call);
+            return await EvaluateAsync(multiplexer, script.Flagged, keys, arguments, call).ConfigureAwait(false);
         }
     }
 
     /// <summary>Sends a script that first checks whether its server was restarted or promoted (see <c>Scripting/member.lua</c>).</summary>
     private async Task<RedisResult> SendWithMembershipCheckAsync(
-        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
     {
         // The hold-off markers are stored with the fencing token counter. A server that needs equal hash tags has one counter per lock, so every new
         // lock name would start a hold-off.
@@ -176,8 +176,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                 multiplexer,
                 keys[0],
                 arguments,
-                argumentsWithIdentity => EvaluateAsync(multiplexer, script, keys, argumentsWithIdentity, deadline),
-                deadline).ConfigureAwait(false);
+                argumentsWithIdentity => EvaluateAsync(multiplexer, script, keys, argumentsWithIdentity, call),
+                call.Deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.FindRemainingHoldOff(error.Message) is { } remaining)
         {
@@ -187,32 +187,49 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     }
 
     private async Task<RedisResult> EvaluateAsync(
-        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
     {
         var database = multiplexer.GetDatabase();
         try
         {
             var callByHash = database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary);
-            return await WaitForReplyAsync(callByHash, deadline).ConfigureAwait(false);
+            return await WaitForReplyAsync(callByHash, call.Deadline, call).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
             // EVAL also caches the script. This happens only after a restart or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
-            ThrowIfLate(clock.Now, deadline);
+            PrepareResend(call);
             var callWithText = database.ExecuteAsync("EVAL", GetEvalArguments(script, keys, arguments), OnPrimary);
-            return await WaitForReplyAsync(callWithText, deadline).ConfigureAwait(false);
+            return await WaitForReplyAsync(callWithText, call.Deadline, call).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Waits for a reply until the deadline.</summary>
-    /// <exception cref="TimeoutException">The deadline passed without a reply.</exception>
-    public async Task<TReply> WaitForReplyAsync<TReply>(Task<TReply> reply, TimeSpan deadline)
+    private void PrepareResend(RedisCall call)
     {
-        ThreadPoolProbe.Start();
+        var now = clock.Now;
+        call.ExtendIfLate(now);
+        ThrowIfLate(now, call.Deadline);
+    }
+
+    /// <summary>Waits for a reply until the deadline, which <paramref name="call"/> can extend.</summary>
+    /// <exception cref="TimeoutException">The deadline passed without a reply.</exception>
+    public async Task<TReply> WaitForReplyAsync<TReply>(Task<TReply> reply, TimeSpan deadline, RedisCall? call = null)
+    {
+        ThreadPoolProbe.Shared.Request();
         reply = BlockedThread.Relay(reply);
         try
         {
             return await reply.WaitAsync(GetRemaining(deadline), clock.Provider).ConfigureAwait(false);
+        }
+        catch (TimeoutException) when (call?.Extender is not null && !reply.IsFaulted)
+        {
+            var isExtended = call.TryExtend();
+            if (!isExtended)
+                throw;
+
+            // The connection might be stuck too, so its health check must not wait for the extension.
+            connection.OnNoReply();
+            return await WaitForReplyAsync(reply, call.Deadline, call).ConfigureAwait(false);
         }
         finally
         {
@@ -237,7 +254,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         public Task<RedisResult> SendAsync(IConnectionMultiplexer client)
         {
             var scriptKeys = Call.GetKeys!(Runner.IsCluster());
-            return Runner.SendFromThisThreadAsync(client, Call.Script!, scriptKeys, Arguments, Call.Deadline);
+            return Runner.SendFromThisThreadAsync(client, Call.Script!, scriptKeys, Arguments, Call);
         }
     }
 }

@@ -133,9 +133,11 @@ internal static partial class ServerErrors
             IsPermanent = !IsTransient(error),
         },
         RedisCommandException => new StoreFailure(Describe(error), mayHaveRun: false, error) { IsPermanent = !IsTransient(error) },
-        TimeoutException => new StoreFailure(TimeoutReason, mayHaveRun: true, error),
+        TimeoutException => new StoreFailure(TimeoutReason, mayHaveRun: true, error) { MayBeLocal = true },
         ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClientReason, mayHaveRun: true, error),
-        _ => new StoreFailure($"the connection to Redis broke before the reply ({error.Message})", mayHaveRun: true, error),
+
+        // A connection is also closed if its health checks time out in a starved process. If Redis is down, the next call finds no connection.
+        _ => new StoreFailure($"the connection to Redis broke before the reply ({error.Message})", mayHaveRun: true, error) { MayBeLocal = true },
     };
 
     /// <summary>Creates the failure for an error that a script returned as part of its reply.</summary>

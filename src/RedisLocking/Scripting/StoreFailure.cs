@@ -31,6 +31,12 @@ internal sealed class StoreFailure : Exception
     /// <summary>Gets a value indicating whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
     public bool IsPermanent { get; init; }
 
+    /// <summary>
+    /// Gets a value indicating whether the call only lacks a timely reply, which a starved thread pool can cause too. False if an error, such as a
+    /// refused connection, shows that Redis is unavailable.
+    /// </summary>
+    public bool MayBeLocal { get; init; }
+
     /// <summary>Gets or sets how waiting in the backlog of an outage has contributed to the failure.</summary>
     public BacklogEffect BacklogEffect { get; set; }
 
@@ -51,5 +57,6 @@ internal sealed class StoreFailure : Exception
         IsSessionOver = IsSessionOver,
         LacksReplicas = LacksReplicas,
         IsPermanent = IsPermanent,
+        MayBeLocal = MayBeLocal,
     };
 }

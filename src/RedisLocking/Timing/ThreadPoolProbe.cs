@@ -1,78 +1,95 @@
-using System.Globalization;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Timing;
 
 /// <summary>
-/// Measures how long a work item waits for a thread pool thread, so that a call that times out can report thread pool starvation as the cause. The
-/// number of busy threads wouldn't distinguish a starved pool from a busy one.
+/// Measures how long a work item waits for a thread pool thread, to determine whether this process is the reason why a call has no reply. The number
+/// of busy threads wouldn't distinguish a starved pool from one that keeps up with its work.
 /// </summary>
+/// <remarks>
+/// A call needs the pool multiple times, so short delays can add up to its deadline. After a delay, the next measurement therefore starts immediately,
+/// and the delays are summed.
+/// </remarks>
 internal sealed class ThreadPoolProbe : IThreadPoolWorkItem
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    // The pause between measurements while the pool keeps up. A wait that is shorter than this isn't counted as a delay.
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    // Half of the default operation deadline. A pool that is merely busy is much faster.
-    private static readonly TimeSpan StarvationThreshold = TimeSpan.FromSeconds(1);
+    // The period that a message refers to, which is the default operation deadline.
+    private static readonly TimeSpan MessagePeriod = TimeSpan.FromSeconds(2);
 
-    private static ThreadPoolProbe? _latest;
-    private static volatile ThreadPoolProbe? _lastStarved;
+    // Test processes turn on this switch, so that their results don't depend on the load of the machine.
+    private static readonly bool IsDisabled = AppContext.TryGetSwitch("RedisLocking.DisableThreadPoolProbe", out var isOn) && isOn;
+
+    private readonly Lock _gate = new();
+    private readonly DelayHistory _history = new();
+    private readonly long _createdAt = TimeProvider.System.GetTimestamp();
+    private readonly ITimer _timer;
+    private TimeSpan? _queuedAt;
+    private volatile bool _isRequested;
+
+    private ThreadPoolProbe() => _timer = ThreadTimer.Create(TimeProvider.System, static probe => ((ThreadPoolProbe)probe!).OnTimer(), this);
+
+    public static ThreadPoolProbe Shared { get; } = new();
+
+    /// <summary>Gets a clause for an exception message that reports thread pool starvation, or null if the pool wasn't starved recently.</summary>
+    public static string? StarvationMessage => Shared.WasStarved(MessagePeriod)
+        ? "the thread pool of this process is starved, so no reply from Redis could be read in time "
+            + "(limit the number of concurrent requests, block fewer threads, or call ThreadPool.SetMinThreads)"
+        : null;
 
     // The thread pool runs in real time, regardless of the injected clock.
-    private readonly long _queuedAt = TimeProvider.System.GetTimestamp();
-    private TimeSpan _delay;
-    private volatile bool _hasRun;
+    private TimeSpan Now => TimeProvider.System.GetElapsedTime(_createdAt);
 
-    /// <summary>
-    /// Gets a clause for an exception message that reports thread pool starvation, or null if the pool isn't starved and wasn't recently.
-    /// </summary>
-    public static string? StarvationMessage
+    /// <summary>Ensures that a measurement starts soon. Called while a reply is being awaited.</summary>
+    public void Request()
     {
-        get
-        {
-            if (StarvationDelay is not { } delay)
-                return null;
-
-            return string.Create(
-                CultureInfo.InvariantCulture,
-                $"the thread pool of this process is starved, so no reply from Redis could be read in time "
-                + $"(work waited {delay.TotalSeconds:0.0} s for a thread; block fewer threads, or call ThreadPool.SetMinThreads)");
-        }
-    }
-
-    private static TimeSpan? StarvationDelay
-    {
-        get
-        {
-            var latest = Volatile.Read(ref _latest);
-            if (latest is { _hasRun: false } && latest.Age >= StarvationThreshold)
-                return latest.Age;
-            if (_lastStarved is not { } starved)
-                return null;
-
-            var timeSinceRun = starved.Age - starved._delay;
-            return timeSinceRun < StarvationThreshold ? starved._delay : null;
-        }
-    }
-
-    private TimeSpan Age => TimeProvider.System.GetElapsedTime(_queuedAt);
-
-    /// <summary>Starts a measurement, unless one is pending or recent. Called while a reply is being awaited.</summary>
-    public static void Start()
-    {
-        var latest = Volatile.Read(ref _latest);
-        if (latest is not null && (!latest._hasRun || latest.Age < Interval))
+        if (_isRequested || IsDisabled)
             return;
 
-        var next = new ThreadPoolProbe();
-        var previous = Interlocked.CompareExchange(ref _latest, next, latest);
-        if (previous == latest)
-            ThreadPool.UnsafeQueueUserWorkItem(next, preferLocal: false);
+        _isRequested = true;
+        _timer.Change(Interval, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Returns whether work was waiting for a thread for at least half of the specified period, which ends now.</summary>
+    public bool WasStarved(TimeSpan period)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            var pendingDelay = now - (_queuedAt ?? now);
+            return _history.GetTotal(since: now - period) + pendingDelay >= period / 2;
+        }
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        _delay = Age;
-        if (_delay >= StarvationThreshold)
-            _lastStarved = this;
-        _hasRun = true;
+        lock (_gate)
+        {
+            var now = Now;
+            var queuedAt = _queuedAt!.Value;
+            _queuedAt = null;
+            if (now - queuedAt < Interval)
+                return;
+
+            _history.Add(queuedAt, now);
+            Enqueue_NeedsGate();
+        }
+    }
+
+    private void OnTimer()
+    {
+        _isRequested = false;
+        lock (_gate)
+        {
+            if (_queuedAt is null)
+                Enqueue_NeedsGate();
+        }
+    }
+
+    private void Enqueue_NeedsGate()
+    {
+        _queuedAt = Now;
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 }

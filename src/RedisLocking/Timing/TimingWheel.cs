@@ -105,7 +105,7 @@ internal sealed class TimingWheel : IDisposable
         using var critical = TimeCritical.Enter();
 
         // Probe the thread pool here. Every pending call has an entry, so this method runs multiple times before the call's deadline.
-        ThreadPoolProbe.Start();
+        ThreadPoolProbe.Shared.Request();
 
         // Process one tick at a time, because the timer can fire again while its callback is running.
         lock (_due)

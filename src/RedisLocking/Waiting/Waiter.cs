@@ -34,8 +34,8 @@ internal abstract partial class Waiter : IScheduled
         _cancellation = cancellation;
     }
 
-    /// <summary>Gets the time at which the wait started.</summary>
-    public TimeSpan StartedAt { get; private set; }
+    /// <summary>Gets or sets the time at which the wait started.</summary>
+    public TimeSpan StartedAt { get; set; }
 
     /// <summary>
     /// Gets or sets the record that tracks the lease in the caller's async flow. Null if this waiter isn't responsible for completing that record.
@@ -52,6 +52,9 @@ internal abstract partial class Waiter : IScheduled
     /// Guarded by the queue's gate.
     /// </summary>
     public bool IsLastAttempt { get; set; }
+
+    /// <summary>Gets whether the waiter belongs to a <see cref="RequestAcquisition"/> instead of a direct call.</summary>
+    public bool IsRequest { get; } = RequestAcquisition.IsInProgress;
 
     /// <summary>Gets or sets the sequence number that reflects the order of arrival, if the queue assigns one. Guarded by the queue's gate.</summary>
     public long Arrival { get; set; }
@@ -93,6 +96,9 @@ internal abstract partial class Waiter : IScheduled
     /// sets them in the opposite order. Otherwise, this method could combine the previous queue with the flag that was set for the next one.
     /// </summary>
     public bool IsIn_NeedsGate(ILocalQueue queue) => _isQueued && _queue == queue;
+
+    /// <summary>Returns whether the waiter has no time left, and already had none at the specified time.</summary>
+    public bool WasOverdueAt(TimeSpan time) => IsLastAttempt && StartedAt + Wait <= time;
 
     /// <summary>Assigns the waiter to a queue. Call this method before the waiter is added to the queue's list.</summary>
     public void Enter_NeedsGate(ILocalQueue queue, LeaseTerms terms, bool isLastAttempt)

@@ -1,4 +1,5 @@
 using RedisLocking.Core.Locks;
+using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 using RedisLocking.Waiting;
 
@@ -67,7 +68,7 @@ internal sealed class ConflictChecker(Run run)
         var hadLocalHolder = run.Checks.Tenures
             .Where(tenure => tenure.ReleaseCompletedAt is null || tenure.ReleaseCompletedAt >= since)
             .Any(tenure => IsCompetitor(tenure.Attempt, rejected, name));
-        if (hadLocalHolder)
+        if (hadLocalHolder || HasUnreportedHolder(rejected, name))
             return true;
         if (Scenario.HasFaults && rejected.Request.Wait != TimeSpan.Zero)
             return false;
@@ -78,6 +79,14 @@ internal sealed class ConflictChecker(Run run)
             var wasCanceledEarlier = other.CompletedAt <= rejected.StartedAt && other.Cancellation.IsCancellationRequested;
             return IsCompetitor(other, rejected, name) && !completedEarlier && !wasCanceledEarlier;
         });
+    }
+
+    // The reply that grants the lock to one caller also rejects the overdue callers behind it, and they can continue first.
+    private bool HasUnreportedHolder(Attempt rejected, string name)
+    {
+        var leases = rejected.Process.Host.Wheel.GetEntries().OfType<LockEntry>().Select(entry => entry.Lease);
+        var wasJustGranted = leases.Any(lease => lease?.Name.Value == name && lease.GrantedAt == run.Now);
+        return wasJustGranted && run.Checks.OpenAttempts.Exists(other => IsCompetitor(other, rejected, name));
     }
 
     // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.

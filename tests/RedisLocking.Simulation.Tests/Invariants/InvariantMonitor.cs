@@ -21,6 +21,8 @@ internal sealed class InvariantMonitor(Run run)
 
     public ReleaseChecker Releases { get; } = new(run);
 
+    public OverloadChecker Overloads { get; } = new(run);
+
     /// <summary>Gets all attempts so far, in order.</summary>
     public List<Attempt> Attempts { get; } = [];
 
@@ -57,6 +59,7 @@ internal sealed class InvariantMonitor(Run run)
         {
             run.Trace?.Invoke($"{attempt.Worker.Name} gets a conflict");
             _conflicts.Check(attempt);
+            Overloads.OnConflict(attempt);
             return null;
         }
 

@@ -101,8 +101,20 @@ internal sealed class WaitChecker(Run run)
         // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
         // a caller without a wait gets the result of the next poll.
         var maxCalls = isSimple && !mayAwaitCleanup ? 3 : 7;
-        var grace = (maxCalls * _maxCallTime) + WaitTimes.PollInterval;
+        var grace = (maxCalls * _maxCallTime) + WaitTimes.PollInterval + GetOverloadGrace(attempt);
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new InvariantViolationException($"every wait completes: {name} is still waiting long after its timeout");
+    }
+
+    // Only an attribute waits out an overload, for at most MaxOutage for each lock. The attempt after a pending cleanup can wait again.
+    private TimeSpan GetOverloadGrace(Attempt attempt)
+    {
+        if (!attempt.Request.IsFromAttribute)
+            return TimeSpan.Zero;
+
+        var acquisitionCount = attempt.Request.Names.Length + (MayAwaitCleanup(attempt) ? 1 : 0);
+        var limit = acquisitionCount * run.Scenario.MaxOutage;
+        var overloadTime = attempt.Process.Overload.GetOverlap(attempt.StartedAt, run.Now);
+        return overloadTime < limit ? overloadTime : limit;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (Scenario.Has(Fault.LateMessage) && !Scenario.HaveFaultsStopped && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
         else if (NextTransitTime(keepsOrder: false, ref _lastArrivalAtProcess) is { } transitTime)
-            process.Schedule(transitTime, Deliver);
+            process.Receive(transitTime, Deliver);
 
         void Deliver()
         {
@@ -96,7 +96,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             if (Scenario.LosesPermits && mayGrantLock && Scenario.ShouldInject(Fault.Failover))
                 server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
             if (NextTransitTime(Scenario.KeepsOrder, ref _lastArrivalAtProcess) is { } transitTime)
-                process.Schedule(transitTime, () => DeliverReply(reply, ranAt));
+                process.Receive(transitTime, () => DeliverReply(reply, ranAt));
         }
 
         void DeliverReply(object? reply, TimeSpan ranAt)

@@ -27,6 +27,10 @@ internal sealed class Process
         _run = run;
         Name = name;
         IsOlderVersion = ChooseIsOlderVersion(run, name);
+        var isOverloaded = run.Scenario.HasOverloads && run.Dice.Chance(0.8);
+        Overload = isOverloaded ? Overload.Choose(run.Dice, run.Scenario.OperationDeadline) : Overload.None;
+        if (isOverloaded)
+            run.Trace?.Invoke($"{name} has an {Overload}");
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
             server.Connections.Add(connection);
@@ -38,6 +42,8 @@ internal sealed class Process
     }
 
     public char Name { get; }
+
+    public Overload Overload { get; }
 
     public ProviderSetup Setup { get; }
 
@@ -85,6 +91,9 @@ internal sealed class Process
         else
             action();
     });
+
+    /// <summary>Schedules the handling of a reply or a message, which an overload delays.</summary>
+    public void Receive(TimeSpan transitTime, Action handle) => Schedule(transitTime + Overload.GetDelay(_run.Now + transitTime), handle);
 
     public Task DelayAsync(TimeSpan delay)
     {
@@ -191,6 +200,7 @@ internal sealed class Process
             },
             Random = _run.Dice,
             StripeCount = 1,
+            WasPoolStarved = period => Overload.GetOverlap(_run.Now - period, _run.Now) >= period / 2,
         };
     }
 }

@@ -16,6 +16,9 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
 
     public IdempotentWork? Idempotent { get; init; }
 
+    /// <summary>Gets a value indicating whether the request simulates <c>[Locked]</c> or <c>[Idempotent]</c> instead of a direct call.</summary>
+    public bool IsFromAttribute { get; init; }
+
     /// <summary>Gets the read lease that the request upgrades, if any.</summary>
     public ILockLease? Upgraded { get; init; }
 
@@ -54,6 +57,8 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
             text += " to read";
         if (Session is not null)
             text += " in a session";
+        if (IsFromAttribute)
+            text += " for an attribute";
         if (Options.MinHold is not null)
             text += " with MinHold";
 

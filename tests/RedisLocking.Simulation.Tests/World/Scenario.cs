@@ -33,6 +33,7 @@ internal sealed class Scenario
         PassesPermits = seed % 50 == 10;
         LosesPermits = seed % 100 == 30;
         DerivesBudget = seed % 100 == 40;
+        HasOverloads = seed % 20 == 3;
 
         // Choose the workload and the features that it uses.
         Load = ChooseLoad();
@@ -66,8 +67,9 @@ internal sealed class Scenario
 
         var possibleFaults = ChoosePossibleFaults(secondDice);
         _rates = [.. Faults.Select(fault => ChooseRate(fault, possibleFaults))];
-        HasFaults = Faults.Any(Has);
-        HasWorkingNetwork = Faults.Except(ProcessFaults).All(fault => !Has(fault));
+        HasOnlyOverloads = HasOverloads && !Faults.Any(Has);
+        HasFaults = HasOverloads || Faults.Any(Has);
+        HasWorkingNetwork = !HasOverloads && Faults.Except(ProcessFaults).All(fault => !Has(fault));
     }
 
     /// <summary>
@@ -92,6 +94,11 @@ internal sealed class Scenario
 
     /// <summary>Gets a value indicating whether the memory limit is the only fault. Permits must survive it.</summary>
     public bool FillsMemory { get; }
+
+    /// <summary>Gets a value indicating whether processes can have an <see cref="Overload"/>, and most callers acquire locks as an attribute does.</summary>
+    public bool HasOverloads { get; }
+
+    public bool HasOnlyOverloads { get; }
 
     public bool IsQuorum { get; }
 
@@ -176,7 +183,7 @@ internal sealed class Scenario
 
     public bool Has(Fault fault) => _rates[(int)fault] > 0;
 
-    public bool HasNoFaultBut(Fault allowed) => Array.TrueForAll(Faults, fault => fault == allowed || !Has(fault));
+    public bool HasNoFaultBut(Fault allowed) => !HasOverloads && Array.TrueForAll(Faults, fault => fault == allowed || !Has(fault));
 
     /// <summary>Randomly decides whether to inject the fault now.</summary>
     public bool ShouldInject(Fault fault) => !HaveFaultsStopped && Has(fault) && _dice.Chance(_rates[(int)fault]);
@@ -259,6 +266,7 @@ internal sealed class Scenario
 
     private Fault[] ChoosePossibleFaults(Dice secondDice) => Load switch
     {
+        _ when HasOverloads && secondDice.Chance(0.4) => [],
         _ when StallsHandoffs => [Fault.Pause],
         _ when DerivesBudget => secondDice.OneOf<Fault[]>([], [Fault.Late], [Fault.Pause], [Fault.Flush], [Fault.Failover, Fault.Late]),
         Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.Invariants;
 
@@ -56,6 +57,10 @@ internal sealed class Worker(Run run, Process process, int number)
             var session = await process.GetSessionAsync();
             request = request with { Session = session, Options = new LeaseOptions() };
         }
+        else if (_behavior.UsesAttribute())
+        {
+            request = request with { IsFromAttribute = true };
+        }
 
         if (run.Scenario.HasIdempotentRequests && request.Names is [Request.MainLock])
             request = request with { Idempotent = new IdempotentWork(run, process) };
@@ -84,6 +89,9 @@ internal sealed class Worker(Run run, Process process, int number)
 
     private async Task<Tenure?> AcquireAsync(Request request)
     {
+        if (request.IsFromAttribute)
+            RequestAcquisition.Enter();
+
         using var cancellation = new CancellationTokenSource();
         var attempt = Checks.OnRequested(this, request, cancellation.Token);
         if (_behavior.ChooseCancellationDelay() is { } cancellationDelay)
@@ -97,6 +105,11 @@ internal sealed class Worker(Run run, Process process, int number)
         {
             run.Trace?.Invoke($"{Name} is canceled");
             return null;
+        }
+        catch (LockUnavailableException failure)
+        {
+            Checks.Overloads.OnUnavailable(attempt, failure);
+            throw;
         }
         finally
         {
@@ -114,7 +127,7 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         if (tenure.Reads)
         {
-            var upgrade = tenure.Attempt.Request with { Reads = false, Wait = _behavior.ChooseWait(), Upgraded = tenure.Lease };
+            var upgrade = tenure.Attempt.Request with { Reads = false, Wait = _behavior.ChooseWait(), Upgraded = tenure.Lease, IsFromAttribute = false };
             var upgraded = await AcquireAsync(upgrade);
             return upgraded ?? tenure;
         }

@@ -38,6 +38,8 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
 
+    public bool UsesAttribute() => Scenario.HasOverloads && Dice.Chance(0.7);
+
     public Request ChooseRequest()
     {
         if (Scenario.Load == Load.Herd)

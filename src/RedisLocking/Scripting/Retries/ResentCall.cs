@@ -38,6 +38,12 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <summary>Gets a value indicating whether the call is treated as large regardless of its arguments.</summary>
     public bool IsLarge { get; init; }
 
+    /// <summary>
+    /// Gets a function that decides whether the call continues although this process hasn't read a reply by the deadline. Its argument is the time since
+    /// the original deadline. If it's null, the deadline is fixed.
+    /// </summary>
+    public Func<TimeSpan, bool>? CanExtend { get; init; }
+
     /// <summary>Gets a callback that receives the task of each copy that is sent.</summary>
     public Action<Task>? OnSent { get; init; }
 
@@ -56,7 +62,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
     public async Task<RedisResult> RunAsync(RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        var deadline = Now + resender.OperationDeadline;
+        var originalDeadline = Now + resender.OperationDeadline;
+        var deadline = originalDeadline;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -73,9 +80,17 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
                 throw;
             }
 
-            var canRetry = result.Failure is not null && !IsRejected && deadline - Now > GatedCall.MinAttemptTime;
-            if (!canRetry)
+            if (result.Failure is not { } failure || IsRejected)
                 return result.GetReply();
+            if (deadline - Now > GatedCall.MinAttemptTime)
+                continue;
+
+            // The last attempt can complete slightly before the deadline.
+            var overrun = (Now - originalDeadline).Duration();
+            var canExtend = failure.MayBeLocal && CanExtend?.Invoke(overrun) is true;
+            if (!canExtend)
+                throw failure;
+            deadline = Now + resender.OperationDeadline;
         }
     }
 
