@@ -26,6 +26,8 @@ internal sealed class HeldCall : TaskCompletionSource<bool>, IThreadPoolWorkItem
 
     public ITimer? DeadlineTimer { get; set; }
 
+    public bool IsSendable(TimeSpan now) => Call.Deadline - now > GatedCall.MinAttemptTime;
+
     public bool HasUsedHalfOfItsTime(TimeSpan now) => now - _heldAt > Call.Deadline - now;
 
     /// <summary>Removes the call from the backlog, and resumes it on the thread pool.</summary>

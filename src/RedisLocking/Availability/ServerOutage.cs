@@ -25,6 +25,9 @@ internal sealed class ServerOutage
     /// </summary>
     public static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(2);
 
+    // Limits the cost of a periodic check. A call whose caller has left can therefore remain in a long backlog for a while, but it's never sent.
+    private const int MaxExaminedPerCheck = 64;
+
     // A call with less time left is admitted regardless of the pace, so that the backlog doesn't make it miss its deadline.
     private static readonly TimeSpan UrgentTime = TimeSpan.FromMilliseconds(500);
 
@@ -36,6 +39,7 @@ internal sealed class ServerOutage
     private int _admittedCount;
     private int _admittedStartedWorkCount;
     private string _reason = "";
+    private bool _hasNewFailureState;
 
     public AvailabilityState State { get; private set; }
 
@@ -63,6 +67,7 @@ internal sealed class ServerOutage
     {
         if (!IsFailing)
             _nextProbeAt = now + ProbeInterval;
+        _hasNewFailureState |= State != state;
         State = state;
         _reason = reason;
         _lastActiveAt = now;
@@ -115,16 +120,16 @@ internal sealed class ServerOutage
         }
     }
 
-    /// <summary>Examines every waiting call. Drops those whose callers have left, and admits those that must not wait any longer.</summary>
+    /// <summary>Drops calls whose callers have left, and admits those that must not wait any longer.</summary>
     public void CheckBacklog(TimeSpan now)
     {
-        foreach (var held in _backlog.GetSendable(now))
-        {
-            if (!held.IsNeeded)
-                Remove(held, BacklogEffect.Dropped);
-            else if (MustStopWaiting(held.Call, now))
-                Admit(held, now);
-        }
+        foreach (var held in _backlog.FindUnneeded(MaxExaminedPerCheck, now))
+            Remove(held, BacklogEffect.Dropped);
+
+        // While the server keeps failing in the same way, the decision of TryAdmit remains valid for every waiting call.
+        if (_hasNewFailureState || State == AvailabilityState.Recovering)
+            AdmitCallsThatMustStopWaiting(now);
+        _hasNewFailureState = false;
 
         var isIdle = _backlog.IsEmpty && _probes.Count == 0 && _admittedCount == 0;
         if (!isIdle)
@@ -155,6 +160,18 @@ internal sealed class ServerOutage
         return call.Priority is CallPriority.StartedWork or CallPriority.Normal && call.Deadline - now <= UrgentTime;
     }
 
+    private void AdmitCallsThatMustStopWaiting(TimeSpan now)
+    {
+        foreach (var held in _backlog.GetSendable(now))
+        {
+            // The retries of waiters are last, and always wait for their turn.
+            if (held.Call.Priority == CallPriority.WaiterRetry)
+                return;
+            if (MustStopWaiting(held.Call, now))
+                AdmitOrDrop(held, now);
+        }
+    }
+
     private void AdmitFromBacklog(TimeSpan now)
     {
         foreach (var held in _backlog.GetSendable(now))
@@ -162,15 +179,18 @@ internal sealed class ServerOutage
             if (_admittedCount >= MaxAdmitted || MustFollowStartedWork(held.Call))
                 return;
 
-            if (!held.IsNeeded)
-                Remove(held, BacklogEffect.Dropped);
-            else
-                Admit(held, now);
+            AdmitOrDrop(held, now);
         }
     }
 
-    private void Admit(HeldCall held, TimeSpan now)
+    private void AdmitOrDrop(HeldCall held, TimeSpan now)
     {
+        if (!held.IsNeeded)
+        {
+            Remove(held, BacklogEffect.Dropped);
+            return;
+        }
+
         held.Call.BacklogEffect = GetBacklogEffect(held, now);
         held.Call.AdmittedBy = this;
         CountAdmitted(held.Call, 1);
