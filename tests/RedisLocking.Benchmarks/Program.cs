@@ -1,3 +1,4 @@
+using RedisLocking.Benchmarks.Bursts;
 using RedisLocking.Benchmarks.CommandLine;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Outages;
@@ -35,6 +36,12 @@ if (args is [OutageApp.Verb, var workload, .. var settings])
     return Success;
 }
 
+if (args is [SignUpApp.Verb, var guard, var work, .. var hostSettings])
+{
+    await SignUpApp.RunAsync(Enum.Parse<SignUpGuard>(guard), Enum.Parse<SignUpWork>(work), hostSettings);
+    return Success;
+}
+
 IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
@@ -42,7 +49,7 @@ IScenario[] scenarios =
     new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
     new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
     new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),
-    new OutageScenario(Console.Error),
+    new OutageScenario(Console.Error), new BurstScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 

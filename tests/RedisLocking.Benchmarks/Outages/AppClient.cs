@@ -14,6 +14,12 @@ internal sealed class AppClient(Uri address, CancellationToken stop) : IDisposab
         Timeout = TimeSpan.FromSeconds(20),
     };
 
+    public TimeSpan Timeout
+    {
+        get => _http.Timeout;
+        init => _http.Timeout = value;
+    }
+
     /// <summary>Sends one request of a workload, and returns whether it succeeded.</summary>
     public async Task<bool> SendOrderAsync(Workload workload, int id)
     {
@@ -48,7 +54,8 @@ internal sealed class AppClient(Uri address, CancellationToken stop) : IDisposab
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<HttpResponseMessage?> TrySendAsync(HttpMethod method, string path, string? idempotencyKey)
+    /// <summary>Sends a request, and returns null if it gets no response.</summary>
+    public async Task<HttpResponseMessage?> TrySendAsync(HttpMethod method, string path, string? idempotencyKey)
     {
         using var request = new HttpRequestMessage(method, path);
         if (idempotencyKey is not null)

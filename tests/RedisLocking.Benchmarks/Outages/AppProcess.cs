@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using RedisLocking.Benchmarks.Harness;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Outages;
 
-/// <summary>Runs <see cref="OutageApp"/> or the lock service on one core, with its console output redirected to a file.</summary>
+/// <summary>Runs an application or the lock service on one core, with its console output redirected to a file.</summary>
 internal sealed class AppProcess : IAsyncDisposable
 {
     private const double BytesPerMegabyte = 1 << 20;
@@ -13,13 +12,12 @@ internal sealed class AppProcess : IAsyncDisposable
     private readonly ServerProcess _server;
     private readonly string? _savedLogPath;
 
-    /// <summary>Starts the process. If <paramref name="savedLogPath"/> isn't null, disposal copies the log to that file.</summary>
-    public AppProcess(Workload workload, string redis, CoreAssignment cores, string? savedLogPath)
+    /// <summary>Starts the process.</summary>
+    /// <param name="program">The assembly and its arguments.</param>
+    /// <param name="cores">Provides the core.</param>
+    /// <param name="savedLogPath">The file to which disposal copies the log, or null.</param>
+    public AppProcess(string[] program, CoreAssignment cores, string? savedLogPath)
     {
-        string[] program = workload is Workload.Service
-            ? ServiceProcess.GetArguments(redis)
-            : [typeof(OutageApp).Assembly.Location, OutageApp.Verb, workload.ToString(), $"--ConnectionStrings:Redis={redis}"];
-
         // The host watches its content root for changes, so the log must be in a different directory.
         string[] settings = [$"--urls={Address}", $"--contentRoot={AppContext.BaseDirectory}", "--Logging:LogLevel:Microsoft.AspNetCore=Warning"];
         _server = ServerProcess.Start(_directory.FullName, [.. cores.Launcher, "dotnet", .. program, .. settings]);
@@ -42,7 +40,16 @@ internal sealed class AppProcess : IAsyncDisposable
         return new ResourceUsage(Stopwatch.GetTimestamp(), process.TotalProcessorTime, process.PeakWorkingSet64 / BytesPerMegabyte);
     }
 
-    public void ThrowIfExited()
+    public Task WaitUntilResponsiveAsync(AppClient client) => Eventually.BecomesTrueAsync(
+        () =>
+        {
+            ThrowIfExited();
+            return client.SendAsync(HttpMethod.Get, "/healthz");
+        },
+        "the application responds",
+        TestTimeouts.LongOperation);
+
+    private void ThrowIfExited()
     {
         if (_server.HasExited)
             throw new InvalidOperationException($"The application exited. Last log lines:\n{string.Join('\n', File.ReadLines(Log.FullName).TakeLast(30))}");

@@ -11,7 +11,7 @@ internal sealed class CoreAssignment : IDisposable
     public CoreAssignment()
     {
         if (!OperatingSystem.IsLinux() || Environment.ProcessorCount < 2)
-            throw new PlatformNotSupportedException("The outage scenario requires Linux and at least two cores.");
+            throw new PlatformNotSupportedException("This scenario requires Linux and at least two cores.");
 
         using var process = Process.GetCurrentProcess();
         _allCores = process.ProcessorAffinity;

@@ -51,7 +51,7 @@ internal sealed class OutageTrial(OutageCase outage, Workload workload, FaultyRe
         var requests = GetRequestsSinceFault(traffic);
         RecordLatencies(requests, GetRequestsSinceFault(probes));
         await RecordHealthyShardsAsync(requests);
-        await WaitUntilResponsiveAsync();
+        await app.WaitUntilResponsiveAsync(_client);
         Record("peak MB", app.ReadUsage().PeakMegabytes);
         Record("log lines", app.CountLogLines());
         await RecordDuplicatesAsync(requests);
@@ -68,21 +68,12 @@ internal sealed class OutageTrial(OutageCase outage, Workload workload, FaultyRe
 
     private async Task WaitForFirstSuccessAsync()
     {
-        await WaitUntilResponsiveAsync();
+        await app.WaitUntilResponsiveAsync(_client);
 
         // Negative IDs don't conflict with the traffic.
         var id = 0;
         await Eventually.BecomesTrueAsync(() => _client.SendOrderAsync(workload, --id), "the first request succeeds");
     }
-
-    private Task WaitUntilResponsiveAsync() => Eventually.BecomesTrueAsync(
-        () =>
-        {
-            app.ThrowIfExited();
-            return _client.SendAsync(HttpMethod.Get, "/healthz");
-        },
-        "the application responds",
-        TestTimeouts.LongOperation);
 
     private async Task MeasureBaselineAsync(Traffic traffic)
     {

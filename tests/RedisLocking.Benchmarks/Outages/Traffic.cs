@@ -19,14 +19,18 @@ internal sealed class Traffic : IAsyncDisposable
     /// <param name="rate">The number of requests per second.</param>
     /// <param name="ramp">The time during which the rate increases linearly from zero.</param>
     /// <param name="send">Sends the request with the specified ID, and returns whether it succeeded.</param>
-    public Traffic(Stopwatch clock, int rate, TimeSpan ramp, Func<int, Task<bool>> send)
+    /// <param name="count">The number of requests after which the traffic stops.</param>
+    public Traffic(Stopwatch clock, int rate, TimeSpan ramp, Func<int, Task<bool>> send, int count = int.MaxValue)
     {
         _clock = clock;
         _send = send;
-        _sending = RunAsync(rate, ramp);
+        _sending = RunAsync(rate, ramp, count);
     }
 
     public IEnumerable<Arrival> Requests => _requests;
+
+    /// <summary>Gets a task that completes when the last request has been sent.</summary>
+    public Task Sending => _sending;
 
     /// <summary>Stops sending, and waits until the pending requests complete or time out.</summary>
     public async Task StopAsync()
@@ -48,13 +52,13 @@ internal sealed class Traffic : IAsyncDisposable
         return atFullRate < ramp / 2 ? ramp * Math.Sqrt(2 * atFullRate / ramp) : atFullRate + (ramp / 2);
     }
 
-    private async Task RunAsync(int rate, TimeSpan ramp)
+    private async Task RunAsync(int rate, TimeSpan ramp, int count)
     {
         var id = 1;
-        while (await _timer.WaitForNextTickAsync())
+        while (id <= count && await _timer.WaitForNextTickAsync())
         {
             var now = _clock.Elapsed;
-            for (; GetDueTime(id, rate, ramp) <= now; id++)
+            for (; id <= count && GetDueTime(id, rate, ramp) <= now; id++)
             {
                 var dueAt = GetDueTime(id, rate, ramp);
                 var lag = _clock.Elapsed - dueAt;

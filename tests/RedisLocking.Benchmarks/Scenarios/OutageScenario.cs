@@ -71,12 +71,16 @@ internal sealed class OutageScenario(TextWriter progress) : IScenario
         _ => throw new ArgumentOutOfRangeException(nameof(workload)),
     };
 
+    private static string[] GetProgram(Workload workload, string redis) => workload is Workload.Service
+        ? ServiceProcess.GetArguments(redis)
+        : [typeof(OutageApp).Assembly.Location, OutageApp.Verb, workload.ToString(), $"--ConnectionStrings:Redis={redis}"];
+
     private async Task AddRowAsync(Measurement measurement, OutageCase outage, Workload workload, CoreAssignment cores, BenchmarkRun run)
     {
         var label = GetLabel(workload);
         var logPath = run.Options.Outage.LogDirectory is { } directory ? Path.Combine(directory, outage.GetLogFileName(workload)) : null;
         await using var redis = await FaultyRedis.StartAsync(outage.Fault);
-        await using var app = new AppProcess(workload, redis.ConnectionString, cores, logPath);
+        await using var app = new AppProcess(GetProgram(workload, redis.ConnectionString), cores, logPath);
         await progress.WriteLineAsync($"  {outage.Title}, {label}: process {app.Id}");
 
         using var trial = new OutageTrial(outage, workload, redis, app, run.Stop);
