@@ -191,7 +191,7 @@ internal sealed class IdempotencyMiddleware(
     private async Task<(ILockLease? Lease, Verdict Verdict)> AcquireAndGetVerdictAsync(
         IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
-        RequestAcquisition.Enter();
+        using var acquisition = RequestAcquisition.Start();
         var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.LeaseOptions);
         var startedAt = _time.GetTimestamp();

@@ -5,13 +5,26 @@ namespace RedisLocking.Core.Locks;
 /// doesn't fail at its deadline if this process is too busy to read the reply, because the request would succeed without the attribute.
 /// </summary>
 /// <remarks>The mark isn't an argument, because it must pass through the application's wrappers of the provider, its locks and the response store.</remarks>
-internal static class RequestAcquisition
+internal sealed class RequestAcquisition : IDisposable
 {
-    private static readonly object Mark = new();
-    private static readonly AsyncLocal<object?> Current = new();
+    private static readonly AsyncLocal<RequestAcquisition?> Current = new();
 
-    public static bool IsInProgress => Current.Value is not null;
+    private volatile bool _isCompleted;
 
-    /// <summary>Marks the rest of the calling method. That method must be async, so that the mark doesn't reach its caller or the handler.</summary>
-    public static void Enter() => Current.Value = Mark;
+    private RequestAcquisition()
+    {
+    }
+
+    public static bool IsInProgress => Current.Value is { _isCompleted: false };
+
+    /// <summary>Marks the current async flow until the result is disposed.</summary>
+    public static RequestAcquisition Start()
+    {
+        var acquisition = new RequestAcquisition();
+        Current.Value = acquisition;
+        return acquisition;
+    }
+
+    /// <summary>Removes the mark, including from tasks that have inherited it.</summary>
+    public void Dispose() => _isCompleted = true;
 }

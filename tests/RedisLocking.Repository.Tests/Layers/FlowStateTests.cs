@@ -10,11 +10,12 @@ public sealed class FlowStateTests
     private static readonly string[] Projects = ["Abstractions", "Core", "AspNetCore", "MediatR", "EntityFrameworkCore"];
 
     // AmbientStateFilter observes how MVC passes on async-local values. Only the result filter of the same action reads its state.
+    // RequestAcquisition applies before a request runs, and to no task after the acquisition has completed.
     [Fact]
-    public void Only_four_types_use_AsyncLocal_state() => Projects
+    public void Only_five_types_use_AsyncLocal_state() => Projects
         .SelectMany(project => RepositoryFiles.Find($"src/RedisLocking.{project}/", "*.cs"))
         .SelectMany(file => Enumerable.Repeat(Path.GetFileName(file), CountAsyncLocals(file)))
-        .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs", "AmbientStateFilter.cs"], ignoreOrder: true);
+        .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs", "AmbientStateFilter.cs", "RequestAcquisition.cs"], ignoreOrder: true);
 
     private static int CountAsyncLocals(string file) => RepositoryFiles.Read(file)
         .Split('\n')

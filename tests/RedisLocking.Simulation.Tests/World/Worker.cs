@@ -89,9 +89,7 @@ internal sealed class Worker(Run run, Process process, int number)
 
     private async Task<Tenure?> AcquireAsync(Request request)
     {
-        if (request.IsFromAttribute)
-            RequestAcquisition.Enter();
-
+        using var acquisition = request.IsFromAttribute ? RequestAcquisition.Start() : null;
         using var cancellation = new CancellationTokenSource();
         var attempt = Checks.OnRequested(this, request, cancellation.Token);
         if (_behavior.ChooseCancellationDelay() is { } cancellationDelay)

@@ -19,7 +19,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
-        RequestAcquisition.Enter();
+        using var acquisition = RequestAcquisition.Start();
         var distinctNames = names.Count == 1 ? names : [.. names.Distinct()];
         var target = distinctNames is [var only] ? CreateLock(only) : locks.AllOf([.. distinctNames.Select(CreateLock)]);
         try
