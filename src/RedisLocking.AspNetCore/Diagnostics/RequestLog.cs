@@ -18,7 +18,7 @@ internal static partial class RequestLog
     public static partial void RejectedUnavailable(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(3, LogLevel.Warning,
-        "The lock store is unavailable. A request to {Route} is served without its lock, as allowed by policy '{Policy}'", EventName = "Proceeds")]
+        "A call to the lock store failed. A request to {Route} is served without its lock, as allowed by policy '{Policy}'", EventName = "Proceeds")]
     public static partial void ProceedingWithoutLock(this ILogger logger, string route, string policy, Exception failure);
 
     [LoggerMessage(4, LogLevel.Debug, "A request to {Route} was rejected with {StatusCode}: {Why}", EventName = "RefusedInvalid")]
@@ -46,7 +46,7 @@ internal static partial class RequestLog
     public static partial void ResponseOutdated(this ILogger logger, string route);
 
     [LoggerMessage(11, LogLevel.Warning,
-        "The idempotency store is unavailable. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'",
+        "A call to the idempotency store failed. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'",
         EventName = "ProceedsWithoutRecord")]
     public static partial void ProceedingWithoutIdempotencyCheck(this ILogger logger, string route, string policy, Exception failure);
 

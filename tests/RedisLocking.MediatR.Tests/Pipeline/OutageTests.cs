@@ -37,7 +37,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         _log.ShouldBe(
         [
-            "RedisLocking.MediatR Warning 1: The lock store is unavailable. "
+            "RedisLocking.MediatR Warning 1: A call to the lock store failed. "
             + "Running request Pay without its lock, as allowed by its policy (LockUnavailableException)",
         ]);
     }

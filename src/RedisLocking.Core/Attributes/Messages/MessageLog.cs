@@ -9,7 +9,7 @@ namespace RedisLocking.Core.Attributes.Messages;
 internal static partial class MessageLog
 {
     [LoggerMessage(1, LogLevel.Warning,
-        "The lock store is unavailable. Running request {Request} without its lock, as allowed by its policy",
+        "A call to the lock store failed. Running request {Request} without its lock, as allowed by its policy",
         EventName = "ProceedsWithoutLock")]
     public static partial void ProceedingWithoutLock(this ILogger logger, Exception unavailable, string request);
 
