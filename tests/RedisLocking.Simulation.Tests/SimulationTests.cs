@@ -19,7 +19,7 @@ public sealed class SimulationTests
     [Tier.System, CpuIntensive]
     [InlineData("13880")] // A handoff message arrives during shutdown, while the holder is still working.
     [InlineData("109883")] // The reply to an extended call reports a holder that has long since released the lock.
-    [InlineData("114863")] // A request times out after an overload has ended, but before its next poll.
+    [InlineData("114863")] // A request times out between the end of an overload and its next poll.
     [InlineData("147403")] // An overdue request for a permit outlasts multiple coordinators during an overload.
     [InlineData("262436")] // A request resumes after a long pause and is rejected before its lease's timer fires.
     [InlineData("338561")] // A handoff message arrives while its provider closes.

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Outage.Tests.Bursts;
 
-/// <summary>Simulates an overloaded instance: a proxy holds back its replies, and the provider is told that its thread pool is starved.</summary>
+/// <summary>Simulates an overloaded instance: a proxy holds back its replies, and an injected signal reports a starved thread pool.</summary>
 [Tier.System]
 public sealed class OverloadedInstanceTests : DedicatedRedisTestBase
 {
