@@ -1,12 +1,19 @@
 using System.Net;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
 /// <summary>Represents a server that the Sentinels reported as the primary, with a dedicated connection.</summary>
-internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
+internal sealed class PrimaryCandidate(ClientFactory factory, MonotonicClock clock) : IAsyncDisposable
 {
-    private readonly Task<IConnectionMultiplexer> _connecting = factory.ConnectAsync();
+    /// <summary>The minimum time between two candidates for a server that rejects the login.</summary>
+    public static readonly TimeSpan LoginRetryInterval = TimeSpan.FromMilliseconds(500);
+
+    // When a Sentinel promotes a server, it closes that server's client connections. If that interrupts the handshake, each further attempt of the same
+    // client can take the whole connectTimeout, during which calls would still go to the previous primary.
+    private readonly Task<IConnectionMultiplexer> _connecting = factory.ConnectAsync(attempts: 1);
+    private readonly TimeSpan _createdAt = clock.Now;
     private Task<bool>? _query;
     private bool _wasReplica;
 
@@ -17,11 +24,16 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     /// <summary>Gets the client. Read this property only after the server has responded once.</summary>
     public IConnectionMultiplexer Multiplexer => _connecting.Result;
 
-    /// <summary>
-    /// Gets a value indicating whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a
-    /// server, it closes that server's client connections.
-    /// </summary>
-    public bool IsDisconnected => _connecting.IsCompleted && _connecting is not { IsCompletedSuccessfully: true, Result.IsConnected: true };
+    /// <summary>Gets a value indicating whether a new candidate should connect, because this client would wait before it reconnects.</summary>
+    public bool ShouldBeReplaced
+    {
+        get
+        {
+            var isDisconnected = _connecting.IsCompleted && _connecting is not { IsCompletedSuccessfully: true, Result.IsConnected: true };
+            var hasLoginJustFailed = factory.FailureReason is not null && clock.Now - _createdAt < LoginRetryInterval;
+            return isDisconnected && !hasLoginJustFailed;
+        }
+    }
 
     /// <summary>Gets an error message if Redis denied permission to query the server's role; otherwise, null. Other failures aren't recorded.</summary>
     public string? RejectionReason { get; private set; }
@@ -30,12 +42,12 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     /// Queries whether the server is a primary. Returns false while it isn't connected, and after the timeout. The next call then uses the same query,
     /// because a distant server never replies within a short timeout. Calls must not overlap.
     /// </summary>
-    public async Task<bool> IsPrimaryAsync(TimeSpan timeout, TimeProvider time)
+    public async Task<bool> IsPrimaryAsync(TimeSpan timeout)
     {
         _query ??= QueryRoleAsync();
         try
         {
-            var isPrimary = await _query.WaitAsync(timeout, time).ConfigureAwait(false);
+            var isPrimary = await _query.WaitAsync(timeout, clock.Provider).ConfigureAwait(false);
             _query = null;
             return isPrimary;
         }

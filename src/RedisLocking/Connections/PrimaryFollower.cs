@@ -86,7 +86,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
         var candidate = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
-        var isPrimary = await candidate.IsPrimaryAsync(FirstReplyTimeout, _clock.Provider).ConfigureAwait(false);
+        var isPrimary = await candidate.IsPrimaryAsync(FirstReplyTimeout).ConfigureAwait(false);
         if (!isPrimary)
         {
             var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
@@ -121,7 +121,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
             if (reply.Primary.Equals(_primary!.EndPoint))
             {
-                var isStillPrimary = await _primary.IsPrimaryAsync(RetryInterval, _clock.Provider).ConfigureAwait(false);
+                var isStillPrimary = await _primary.IsPrimaryAsync(RetryInterval).ConfigureAwait(false);
                 if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
@@ -136,7 +136,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             }
 
             var next = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
-            var isNextPrimary = await next.IsPrimaryAsync(RetryInterval, _clock.Provider).ConfigureAwait(false);
+            var isNextPrimary = await next.IsPrimaryAsync(RetryInterval).ConfigureAwait(false);
             if (!isNextPrimary)
                 return false;
             SwitchTo(next);
@@ -171,19 +171,16 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await previous.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Returns the candidate for a server, and stores it in <c>_candidate</c>. A disconnected candidate is replaced, because its client would wait
-    /// before it reconnects.
-    /// </summary>
+    /// <summary>Returns the candidate for a server, and stores it in <c>_candidate</c>.</summary>
     private async ValueTask<PrimaryCandidate> GetOrCreateCandidateAsync(EndPoint endPoint)
     {
         var existing = endPoint.Equals(_candidate?.EndPoint) ? _candidate : null;
-        if (existing is { IsDisconnected: false })
+        if (existing is { ShouldBeReplaced: false })
             return existing;
 
         var dropped = _candidate;
         var factory = existing?.Factory ?? _factory.WithOptions(ClientOptions.ForPrimary(_factory.Options, endPoint));
-        var next = new PrimaryCandidate(factory);
+        var next = new PrimaryCandidate(factory, _clock);
         _candidate = next;
         if (dropped is not null)
             await dropped.DisposeAsync().ConfigureAwait(false);
