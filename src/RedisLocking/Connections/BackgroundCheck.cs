@@ -25,6 +25,17 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
         }
     }
 
+    /// <summary>Returns whether another check was requested, and clears that request. The running check calls this method to handle it instead.</summary>
+    public bool TakeRequest()
+    {
+        lock (_gate)
+        {
+            var wasRequested = _isRequested;
+            _isRequested = false;
+            return wasRequested;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
@@ -35,11 +46,11 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     {
         // Yield, because the caller holds the gate and must assign _running before this loop can clear it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (TakeRequest())
+        while (TryStartNextCheck())
             await check(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private bool TakeRequest()
+    private bool TryStartNextCheck()
     {
         lock (_gate)
         {

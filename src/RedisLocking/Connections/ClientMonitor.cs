@@ -50,7 +50,6 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private readonly ILogger _logger;
     private Task _closingPrevious = Task.CompletedTask;
     private string? _loggedFailure;
-    private bool _hasNewProblem;
 
     public ClientMonitor(
         ClientFactory factory,
@@ -68,11 +67,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
     }
 
     /// <summary>Reports a failed connection, or a call that found no primary or received no reply.</summary>
-    public void RequestCheck()
-    {
-        Volatile.Write(ref _hasNewProblem, true);
-        _check.Request();
-    }
+    public void RequestCheck() => _check.Request();
 
     /// <summary>
     /// Requests a check if a newly opened client is disconnected or doesn't recognize a Cluster. Nothing else might report the problem, because a client
@@ -100,8 +95,6 @@ internal sealed class ClientMonitor : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken closing)
     {
-        Volatile.Write(ref _hasNewProblem, false);
-
         // Give the client time to recover before it's probed.
         var deadline = _clock.Now + RoundDuration;
         do
@@ -166,7 +159,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
                 continue;
 
             // The unresponsive servers are down. Further rounds help only if calls still fail, because a replica might then take over at any time.
-            var hadNewProblem = Interlocked.Exchange(ref _hasNewProblem, false);
+            var hadNewProblem = _check.TakeRequest();
             if (!hadNewProblem)
                 return true;
         }
