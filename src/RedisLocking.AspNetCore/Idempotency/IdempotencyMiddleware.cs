@@ -164,7 +164,8 @@ internal sealed class IdempotencyMiddleware(
 
         if (verdict is Verdict.Run { Record: var record })
         {
-            var pending = new PendingResponse(responseStore, policy, request, record, lease!) { Retry = _responseRetry };
+            var writer = new ResponseWriter(responseStore, _responseRetry, lease!.Lost);
+            var pending = new PendingResponse(writer, policy, request, record, lease);
             var pipeline = GetPipelineWithHandlerStart(endpoint.Endpoint);
             await runner.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
 

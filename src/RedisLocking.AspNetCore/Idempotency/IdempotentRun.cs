@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// The response is buffered until it's stored. A stream or an oversized body is instead forwarded to the client as it's written. A response is suppressed
 /// if the transaction of a <c>[Fenced]</c> endpoint fails, or if <c>AtMostOnce</c> can't record the start of the handler.
 /// </remarks>
-internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, OutageLog outageLog, ILogger<IdempotentRun> logger)
+internal sealed partial class IdempotentRun(LockRejections rejections, RequestMetrics metrics, OutageLog outageLog, ILogger<IdempotentRun> logger)
 {
     /// <summary>Runs the endpoint, stores and sends its response, and releases the key's lock.</summary>
     /// <param name="context">The request.</param>
@@ -69,7 +69,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
 
         // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
         await endpointLockRelease.Completion.ConfigureAwait(false);
-        var keyRelease = ReleaseAsync(lease, tags);
+        var keyRelease = pending.BackgroundWrite is { } write ? ReleaseAfterAsync(write, lease, tags) : ReleaseAsync(lease, tags);
         if (delivery.AwaitsRelease)
             await keyRelease.ConfigureAwait(false);
 
@@ -171,29 +171,6 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
     }
 
-    /// <summary>
-    /// Replaces the stored success response with an unknown outcome if outer middleware changes the status to a server error. That can happen if the
-    /// middleware commits a transaction after the endpoint has run, and the commit fails.
-    /// </summary>
-    private void WithdrawOnLaterFailure(HttpResponse response, PendingResponse pending, RequestTags tags)
-    {
-        var isWithdrawn = false;
-        response.OnStarting(WithdrawIfFailedAsync);
-        response.OnCompleted(WithdrawIfFailedAsync); // The web server skips OnStarting when it generates the 500 response.
-
-        async Task WithdrawIfFailedAsync()
-        {
-            if (isWithdrawn || response.StatusCode < StatusCodes.Status500InternalServerError)
-                return;
-
-            isWithdrawn = true;
-            logger.ResponseWithdrawn(tags.Route);
-            var reply = await StoreAsync(pending, StoredResponse.OutcomeUnknown, tags).ConfigureAwait(false);
-            if (reply is StoreReply.Rejected)
-                logger.ResponseOutdated(tags.Route);
-        }
-    }
-
     /// <summary>Records the metric and the log messages of a completed request.</summary>
     private void Report(Delivery delivery, IdempotentEndpoint endpoint, PendingResponse pending, RunningRequest request)
     {
@@ -228,20 +205,6 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             case ResponseProblem.Truncated:
                 logger.ResponseTruncated(tags.Route);
                 break;
-        }
-    }
-
-    private async Task<StoreReply> StoreAsync(PendingResponse pending, StoredResponse response, RequestTags tags)
-    {
-        try
-        {
-            var isStored = await pending.StoreAsync(response).ConfigureAwait(false);
-            return isStored ? StoreReply.Stored : StoreReply.Rejected;
-        }
-        catch (LockUnavailableException failure)
-        {
-            logger.ResponseNotStored(tags.Route, failure);
-            return StoreReply.Failed;
         }
     }
 }

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -11,7 +10,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// A fenced transaction is the database transaction of a <c>[Fenced]</c> endpoint, which can store the response together with the endpoint's data. A record
 /// (<c>AnswerToKeep</c>) is an entry that is written to the idempotency store.
 /// </remarks>
-internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
+internal sealed class PendingResponse(ResponseWriter writer, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
     // The response that was written in the fenced transaction, if any.
     private StoredResponse? _transactionResponse;
@@ -29,8 +28,8 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// </summary>
     public PendingRelease? PendingRelease { get; set; }
 
-    /// <summary>Gets the policy for storing the response during an outage, or null to make a single attempt.</summary>
-    public OutageRetry? Retry { get; init; }
+    /// <summary>Gets or sets the attempts to store the response that the request no longer waits for, or null if there were none.</summary>
+    public Task? BackgroundWrite { get; set; }
 
     public ResponseState State { get; private set; }
 
@@ -82,12 +81,11 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
         if (isAlreadyStored)
             return ValueTask.FromResult(true);
 
-        // Retry while the key's lock is held. After its release, a duplicate request would find no response and run the handler again.
-        var responseRecord = CreateRecord(response);
-        return Retry is null ? WriteAsync() : new ValueTask<bool>(Retry.RunAsync(() => WriteAsync().AsTask(), lease.Lost));
-
-        ValueTask<bool> WriteAsync() => responseStore.KeepAsync(responseRecord, CancellationToken.None);
+        return writer.WriteAsync(CreateRecord(response));
     }
+
+    /// <inheritdoc cref="ResponseWriter.ContinueAsync"/>
+    public Task<bool> ContinueStoringAsync(LockUnavailableException failure) => writer.ContinueAsync(failure);
 
     /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>
     public AnswerToKeep? PrepareTransactionRecord(StoredResponse response)

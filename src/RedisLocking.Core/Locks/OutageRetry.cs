@@ -11,23 +11,30 @@ internal sealed class OutageRetry(TimeSpan timeout, TimeProvider time, Predicate
     /// <summary>Retries <paramref name="step"/> until the store responds, the timeout elapses, or <paramref name="cancellationToken"/> is canceled.</summary>
     /// <returns>The result of the step.</returns>
     /// <exception cref="LockUnavailableException">The store did not respond, so it is unknown whether the record has changed.</exception>
-    public async Task<T> RunAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken)
+    public Task<T> RunAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken) => RunAsync(step, GetTimestamp(), cancellationToken);
+
+    /// <summary>Retries a step whose first attempt started at the timestamp <paramref name="startedAt"/>.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> step, long startedAt, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetTimestamp();
         while (true)
         {
             try
             {
                 return await step().ConfigureAwait(false);
             }
-            catch (LockUnavailableException failure) when (CanRetry(failure))
+            catch (LockUnavailableException failure) when (CanRetry(failure, startedAt, cancellationToken))
             {
                 // A cancellation only shortens the delay, so that the caller gets the result or the failure of one last call.
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
-
-        bool CanRetry(LockUnavailableException failure) =>
-            isTransient(failure) && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout;
     }
+
+    public bool CanRetry(LockUnavailableException failure, long startedAt, CancellationToken cancellationToken) =>
+        isTransient(failure) && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout;
+
+    public long GetTimestamp() => time.GetTimestamp();
+
+    /// <summary>Creates a policy with twice the timeout, unless that would overflow.</summary>
+    public OutageRetry WithDoubledTimeout() => timeout < TimeSpan.MaxValue / 2 ? new(timeout + timeout, time, isTransient) : this;
 }

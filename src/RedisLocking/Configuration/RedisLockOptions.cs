@@ -105,10 +105,12 @@ public sealed class RedisLockOptions : IRedisOptions
 
     /// <summary>
     /// Gets or sets how long a caller continues to wait for a lock after an operation fails because Redis is unavailable. When this time or the
-    /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown. It also limits how long an idempotent request retries storing its
-    /// response in Redis.
+    /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown. It also limits how long an idempotent request delays its response
+    /// to store it in Redis. The attempts to store it then continue for the same time in the background.
     /// </summary>
-    /// <value>Zero or more. The default is 15 s. After a longer outage, an idempotent response isn't stored, and a retry runs the handler again.</value>
+    /// <value>
+    /// Zero or more. The default is 15 s. If an outage exceeds twice this time, an idempotent response isn't stored, and a retry runs the handler again.
+    /// </value>
     /// <remarks>
     /// With zero, the wait fails as soon as an operation fails. If the first attempt to connect fails, the value is ignored until the provider has
     /// connected. It also limits the wait for <see cref="ReplicaAcks"/>, and how long a <c>[Locked]</c> or <c>[Idempotent]</c> request waits for a reply

@@ -86,7 +86,9 @@ public sealed class RequestRecordsTests : IDisposable
     private ValueTask<bool> StoreAsync(IdempotentRequest request, Verdict verdict, long token)
     {
         var run = verdict.ShouldBeOfType<Verdict.Run>();
-        var pending = new PendingResponse(_locks.Answers, new IdempotencyPolicy(), request, run.Record, new FakeLease(new FencingToken(token)));
+        var lease = new FakeLease(new FencingToken(token));
+        var writer = new ResponseWriter(_locks.Answers, retry: null, lease.Lost);
+        var pending = new PendingResponse(writer, new IdempotencyPolicy(), request, run.Record, lease);
         return pending.StoreAsync(new StoredResponse(200, [], Array.Empty<byte>()));
     }
 

@@ -39,6 +39,7 @@ public sealed class StoreOutageTests
 
         // The handler pauses Redis, so its response can't be stored.
         (await app.Http.PostAsync("stops", ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe("Run 1");
+        await Eventually.BecomesTrueAsync(() => app.Logs.Lines.Any(line => line.Id == LogEventIds.ResponseNotStored), "the last attempt has failed");
         redis.Resume();
 
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseNotStored && line.Text.Contains("could not be stored", StringComparison.Ordinal));

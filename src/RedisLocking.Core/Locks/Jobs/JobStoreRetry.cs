@@ -6,7 +6,7 @@ namespace RedisLocking.Core.Locks.Jobs;
 /// </summary>
 internal static class JobStoreRetry
 {
-    /// <inheritdoc cref="OutageRetry.RunAsync"/>
+    /// <inheritdoc cref="OutageRetry.RunAsync{T}(Func{Task{T}}, CancellationToken)"/>
     public static Task<T> RetryAsync<T>(Func<Task<T>> step, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         // IsOtherKind means that the name is held as a different lock type. That's a configuration error, so a retry wouldn't help.

@@ -71,7 +71,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         var database = new FakeDatabase(situation);
         var policy = Policy with { AtMostOnce = situation.IsAtMostOnce };
         var endpoint = new IdempotentEndpoint(Endpoint, policy, new RequestTags("/", "default"), new(Request.Identity));
-        var pending = new PendingResponse(database, policy, Request, Address, lease);
+        var pending = new PendingResponse(new ResponseWriter(database, retry: null, lease.Lost), policy, Request, Address, lease);
 
         // Only the release of the lease completes asynchronously, so a run that is still pending is waiting for it.
         var running = _run.RunAsync(server.Context, RunMiddlewareAsync, endpoint, pending, isInnermost: true);

@@ -5,15 +5,26 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Outage.Tests.Failovers;
 
-/// <summary>Verifies each limit of the retries for an idempotent response. Redis never recovers, and the other limits are an hour.</summary>
+/// <summary>Verifies each limit of the retries for an idempotent response. The other limits are an hour.</summary>
 [Tier.System]
 public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
+    private int _runCount;
+
     [Fact]
-    public Task Response_is_sent_without_being_stored_after_MaxOutage() =>
-        ShouldRespondAsync(ttl: Hour, maxOutage: TimeSpan.FromSeconds(5), _ => RejectWritesAsync());
+    public Task Response_is_sent_after_MaxOutage_and_is_replayed_if_Redis_then_recovers() =>
+        ShouldRespondAsync(ttl: Hour, maxOutage: TimeSpan.FromSeconds(8), _ => RejectWritesAsync(), async http =>
+        {
+            await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "0");
+
+            using var replay = await http.PostAsync("/payments", content: null).WithTestTimeout();
+
+            (await replay.Content.ReadAsStringAsync()).ShouldBe("paid");
+            _runCount.ShouldBe(1);
+            await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("KEYS", "locks:{*}")).Items.Count == 0, "the key's lock is released");
+        });
 
     [Fact]
     public Task Response_is_sent_without_being_stored_when_the_lease_is_lost() =>
@@ -44,7 +55,7 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
 
     private async Task RejectWritesAsync() => await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
 
-    private async Task ShouldRespondAsync(TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault)
+    private async Task ShouldRespondAsync(TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault, Func<HttpClient, Task>? afterResponse = null)
     {
         var builder = Applications.CreateBuilder(new TrialSettings(Server.Endpoint, KeyPrefix: "locks", HasLongDeadline: false, HasLongLeases: false));
         builder.Services.Configure<RedisLockOptions>(options =>
@@ -56,6 +67,7 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         app.MapPost("/warm-up", [Locked("warm-up")] () => "ready");
         app.MapPost("/payments", [Idempotent] async (ILockProvider locks) =>
         {
+            Interlocked.Increment(ref _runCount);
             await injectFault(locks);
             return "paid";
         });
@@ -66,5 +78,7 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         using var response = await http.PostAsync("/payments", content: null).WithTestTimeout();
 
         (await response.Content.ReadAsStringAsync()).ShouldBe("paid");
+        if (afterResponse is not null)
+            await afterResponse(http);
     }
 }

@@ -1,0 +1,67 @@
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Diagnostics;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Contains the members that store and withdraw the response.</summary>
+internal sealed partial class IdempotentRun
+{
+    private async Task<StoreReply> StoreAsync(PendingResponse pending, StoredResponse response, RequestTags tags)
+    {
+        try
+        {
+            var isStored = await pending.StoreAsync(response).ConfigureAwait(false);
+            return isStored ? StoreReply.Stored : StoreReply.Rejected;
+        }
+        catch (LockUnavailableException failure)
+        {
+            // Don't delay the response any longer, because gateways commonly time out after 30 seconds.
+            pending.BackgroundWrite = ContinueStoringAsync(pending, failure, tags);
+            return StoreReply.Failed;
+        }
+    }
+
+    private async Task ContinueStoringAsync(PendingResponse pending, LockUnavailableException outage, RequestTags tags)
+    {
+        try
+        {
+            var isStored = await pending.ContinueStoringAsync(outage).ConfigureAwait(false);
+            if (!isStored)
+                logger.ResponseNotStored(tags.Route, outage);
+        }
+        catch (Exception failure)
+        {
+            logger.ResponseNotStored(tags.Route, failure);
+        }
+    }
+
+    // If the key's lock were released earlier, a duplicate request would find no response and run the handler again.
+    private async Task ReleaseAfterAsync(Task write, ILockLease lease, RequestTags tags)
+    {
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ReleaseAsync(lease, tags).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Replaces the stored success response with an unknown outcome if outer middleware changes the status to a server error. That can happen if the
+    /// middleware commits a transaction after the endpoint has run, and the commit fails.
+    /// </summary>
+    private void WithdrawOnLaterFailure(HttpResponse response, PendingResponse pending, RequestTags tags)
+    {
+        var isWithdrawn = false;
+        response.OnStarting(WithdrawIfFailedAsync);
+        response.OnCompleted(WithdrawIfFailedAsync); // The web server skips OnStarting when it generates the 500 response.
+
+        async Task WithdrawIfFailedAsync()
+        {
+            if (isWithdrawn || response.StatusCode < StatusCodes.Status500InternalServerError)
+                return;
+
+            isWithdrawn = true;
+            logger.ResponseWithdrawn(tags.Route);
+            var reply = await StoreAsync(pending, StoredResponse.OutcomeUnknown, tags).ConfigureAwait(false);
+            if (reply is StoreReply.Rejected)
+                logger.ResponseOutdated(tags.Route);
+        }
+    }
+}
