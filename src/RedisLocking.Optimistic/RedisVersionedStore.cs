@@ -99,6 +99,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
             meterFactory)
     {
         ArgumentNullException.ThrowIfNull(connection);
+        ApplicationClientWarning.LogOnce(loggerFactory, LogCategory, nameof(RedisStoreOptions));
     }
 
     private RedisVersionedStore(

@@ -11,6 +11,7 @@ using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
 using RedisLocking.HoldOffs;
 using RedisLocking.Idempotency;
@@ -101,6 +102,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <summary>Initializes a provider that uses an application-managed connection. The provider never closes that connection.</summary>
+    /// <remarks>Such a connection can keep using the previous primary after a failover, so prefer <see cref="RedisLockOptions.ConnectionString"/>.</remarks>
     /// <param name="connection">The connection. If it has a channel prefix, the provider opens a second connection with the same settings for messages.</param>
     /// <param name="options">The options, or null to use the defaults.</param>
     /// <param name="timeProvider">The clock, or null to use the system clock.</param>
@@ -117,6 +119,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             new ProviderSetup(Validate(options ?? new RedisLockOptions(), needsConnection: false), timeProvider, loggerFactory, meterFactory),
             connection ?? throw new ArgumentNullException(nameof(connection)))
     {
+        ApplicationClientWarning.LogOnce(loggerFactory, LockLog.Category, nameof(RedisLockOptions));
     }
 
     /// <param name="setup">The validated options and the objects that were created from them.</param>

@@ -139,4 +139,11 @@ internal static partial class LockLog
 
     [LoggerMessage(63, LogLevel.Warning, "The reloaded RedisLocking configuration is invalid, so the previous settings remain in use. {Reason}")]
     public static partial void ReloadedSettingsInvalid(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        64,
+        LogLevel.Warning,
+        "RedisLocking uses the application's IConnectionMultiplexer, which can keep using the previous primary after a failover. A lock can then have two "
+        + "holders, and stored responses and values can be lost. If Redis can fail over, set {Options}.ConnectionString instead of passing a client")]
+    public static partial void ApplicationClientInUse(this ILogger logger, string options);
 }

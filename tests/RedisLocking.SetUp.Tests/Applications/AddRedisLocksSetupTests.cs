@@ -39,11 +39,17 @@ public sealed class AddRedisLocksSetupTests
     [InlineData("""builder.AddRedisLocks("locks"); builder.Configuration["ConnectionStrings:locks"] = args[0];""")]
     [InlineData("builder.AddRedisLocks(configure: options => options.ConnectionString = args[0]);")]
     [InlineData("builder.AddRedisLocks(); builder.Services.AddInMemoryLocking();")]
-    [InlineData("""
-        builder.AddRedisLocks(connectionName: null);
-        builder.Services.AddSingleton<StackExchange.Redis.IConnectionMultiplexer>(_ => StackExchange.Redis.ConnectionMultiplexer.Connect(args[0]));
-        """)]
     public Task AddRedisLocks_supports_other_connections_and_providers(string setUp) => (Shop with { Builder = setUp + Settings }).ShouldBeLockedAsync();
+
+    [Fact]
+    public Task AddRedisLocks_uses_the_registered_client_and_warns_about_failovers()
+    {
+        const string SetUp = """
+            builder.AddRedisLocks(connectionName: null);
+            builder.Services.AddSingleton<StackExchange.Redis.IConnectionMultiplexer>(_ => StackExchange.Redis.ConnectionMultiplexer.Connect(args[0]));
+            """;
+        return (Shop with { Builder = SetUp + Settings }).ShouldBeLockedAndLogAsync(eventId: 64, "after a failover");
+    }
 
     [Fact]
     public Task AddRedisLocks_works_on_IServiceCollection() =>
