@@ -217,7 +217,8 @@ public sealed class RedisCluster : IAsyncDisposable
         _ids.Add(node, id.Text!);
     }
 
-    private async Task SetNodeTimeoutAsync(TimeSpan timeout)
+    /// <summary>Sets how long a node can be unresponsive before it's replaced.</summary>
+    public async Task SetNodeTimeoutAsync(TimeSpan timeout)
     {
         if (timeout == _nodeTimeout)
             return;
@@ -261,7 +262,8 @@ public sealed class RedisCluster : IAsyncDisposable
         });
     }
 
-    private async Task WaitForPromotionAsync(RedisServer replica)
+    /// <summary>Waits until the replica is a primary, and every running node reports that.</summary>
+    public async Task WaitForPromotionAsync(RedisServer replica)
     {
         await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("master"), "a replica was promoted", TestTimeouts.LongOperation);
         await WaitForAllNodesAsync("every node that runs knows the new primary", async node =>

@@ -21,7 +21,7 @@ internal enum ClientSetup
     /// </summary>
     FrequentChecks,
 
-    /// <summary>An application-managed client with the settings that the manual recommends.</summary>
+    /// <summary>An application-managed client that is tuned to detect failures quickly.</summary>
     ApplicationClient,
 }
 

@@ -47,7 +47,7 @@ internal sealed class CombinationTrial(Combination combination)
         callers.AssertAllSucceeded();
         leases.Count(lease => lease.Lost.IsCancellationRequested).ShouldBe(0, "Leases were lost.");
         await Task.WhenAll(leases.Select(lease => lease.DisposeAsync().AsTask()));
-        await AssertNoLockRemainsAsync(deployment);
+        await deployment.AssertNoLockRemainsAsync();
         return stopwatch.Elapsed;
     }
 
@@ -68,27 +68,7 @@ internal sealed class CombinationTrial(Combination combination)
         }
     }
 
-    private static async Task AssertNoLockRemainsAsync(Deployment deployment)
-    {
-        List<string> keys = [];
-        var cleanup = Eventually.BecomesTrueAsync(
-            async () =>
-            {
-                keys = await deployment.GetLockKeysAsync();
-                return keys.Count == 0;
-            },
-            "no server has a lock");
-        try
-        {
-            await cleanup;
-        }
-        catch (TimeoutException)
-        {
-            Assert.Fail($"{keys.Count} released locks remain, such as {keys.FirstOrDefault()}.");
-        }
-    }
-
-    /// <summary>Creates a client as described in "Use an existing IConnectionMultiplexer" in the manual.</summary>
+    /// <summary>Creates a client with the settings that version 0.9.0 recommended, which must keep working.</summary>
     private static Task<ConnectionMultiplexer> ConnectAsync(string connectionString)
     {
         var options = ConfigurationOptions.Parse(connectionString);

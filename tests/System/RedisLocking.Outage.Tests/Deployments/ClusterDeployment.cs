@@ -14,7 +14,7 @@ internal sealed class ClusterDeployment(RedisCluster cluster, bool listsReplicas
 
     protected override IReadOnlyList<RedisServer> Servers => cluster.Nodes;
 
-    protected override RedisServer FailingServer => Servers[PrimaryCount - 1];
+    public override RedisServer FailingServer => Servers[PrimaryCount - 1];
 
     public override ValueTask DisposeAsync() => cluster.DisposeAsync();
 

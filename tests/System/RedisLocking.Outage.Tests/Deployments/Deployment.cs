@@ -15,7 +15,7 @@ internal abstract class Deployment : IAsyncDisposable
     protected abstract IReadOnlyList<RedisServer> Servers { get; }
 
     /// <summary>Gets the primary that fails.</summary>
-    protected virtual RedisServer FailingServer => Servers[0];
+    public virtual RedisServer FailingServer => Servers[0];
 
     /// <summary>Injects a fault for up to about the specified time, and waits until the deployment is available again.</summary>
     public Task InjectAsync(ServerFault fault, TimeSpan duration) => fault switch
@@ -51,6 +51,26 @@ internal abstract class Deployment : IAsyncDisposable
         }
 
         return keys;
+    }
+
+    public async Task AssertNoLockRemainsAsync()
+    {
+        List<string> keys = [];
+        var cleanup = Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                keys = await GetLockKeysAsync();
+                return keys.Count == 0;
+            },
+            "no server has a lock");
+        try
+        {
+            await cleanup;
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail($"{keys.Count} released locks remain, such as {keys.FirstOrDefault()}.");
+        }
     }
 
     public abstract ValueTask DisposeAsync();
