@@ -40,10 +40,8 @@ internal static class Registrations
         #region own-client
         var options = ConfigurationOptions.Parse("localhost:6379");
         options.AbortOnConnectFail = false;                    // Start even if Redis is unavailable.
-        options.BacklogPolicy = BacklogPolicy.FailFast;        // Fail unsent commands so that the library can retry them.
         options.ReconnectRetryPolicy = new LinearRetry(500);   // Try to reconnect every 500 ms.
         options.ConfigCheckSeconds = 1;                        // Detect a promoted replica.
-        options.AsyncTimeout = 2500;                           // Reconnect after about 12 s without a reply.
         builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(options));
         builder.AddRedisLocks(connectionName: null);
         #endregion
