@@ -8,7 +8,7 @@ namespace RedisLocking.Connections;
 internal sealed class PrimaryCandidate(ClientFactory factory, MonotonicClock clock) : IAsyncDisposable
 {
     /// <summary>The minimum time between two candidates for a server that rejects the login.</summary>
-    public static readonly TimeSpan LoginRetryInterval = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan LoginRetryInterval = TimeSpan.FromSeconds(1);
 
     // When a Sentinel promotes a server, it closes that server's client connections. If that interrupts the handshake, each further attempt of the same
     // client can take the whole connectTimeout, during which calls would still go to the previous primary.
