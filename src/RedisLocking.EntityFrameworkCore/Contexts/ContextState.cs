@@ -159,12 +159,13 @@ internal sealed class ContextState
     /// Registers the context with the locked requests of the current async flow, so that it's notified when each of them completes. With the automatic
     /// fence, the context's open transaction then commits only if the fencing tokens of those requests are accepted.
     /// </summary>
-    public void RegisterUse()
+    /// <param name="changedEntity">The entity whose state has changed, if that is the use.</param>
+    public void RegisterUse(object? changedEntity = null)
     {
         if (!_hasFencingTransactionManager || RunningRequest.Innermost is null)
             return;
 
-        SubscribeToCurrentRequests();
+        SubscribeToCurrentRequests(changedEntity);
         if (Fence is null)
             return;
 
@@ -279,7 +280,7 @@ internal sealed class ContextState
         }
     }
 
-    private void SubscribeToCurrentRequests()
+    private void SubscribeToCurrentRequests(object? changedEntity)
     {
         lock (_requests)
         {
@@ -293,6 +294,7 @@ internal sealed class ContextState
                 {
                     work.HasUsedFence = true;
                     work.Logger ??= FencingLog.CreateLogger(Context);
+                    Fence.CapturePriorChanges(work, changedEntity);
                 }
             }
         }

@@ -111,6 +111,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         foreach (var state in GetExistingContexts())
         {
             state.Fence!.WatchOldEntities(request);
+            if (request is RunningLease call)
+                state.Fence.CapturePriorChanges(call, changedEntity: null);
             if (state.LatestTransaction is { IsOpen: true })
                 state.OnRequestStarted(request);
             else

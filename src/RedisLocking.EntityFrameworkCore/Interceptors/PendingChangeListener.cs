@@ -32,6 +32,6 @@ internal sealed class PendingChangeListener : LocalViewListener
         if (isAttached)
             ContextState.Find(entry.Context)?.Fence?.OnAttached(entry.Entity);
         if (isAttached || entry.EntityState is EntityState.Added or EntityState.Modified or EntityState.Deleted)
-            ContextState.GetOrCreate(entry.Context).RegisterUse();
+            ContextState.GetOrCreate(entry.Context).RegisterUse(entry.Entity);
     }
 }

@@ -37,9 +37,9 @@ internal sealed partial class ContextFence
         var isStillGuarded = request.IsFenced && FencedHandlers.IsRunningInDatabaseOf(Context);
         var hasUnsaved = false;
         if (belongsToScope && locks.Count > 0 && !isStillGuarded)
-            hasUnsaved = _entityTracker.TrackUnsavedChanges(locks);
+            hasUnsaved = _entityTracker.TrackUnsavedChanges(request, locks);
         else if (request is RunningLease && locks.Count > 0)
-            hasUnsaved = _entityTracker.TrackUnsavedChangesWithoutDetection(locks);
+            hasUnsaved = _entityTracker.TrackUnsavedChangesWithoutDetection(request, locks);
 
         var isInOpenTransactionScope = _transaction is { DriverTransaction: null, IsOpen: true };
         if (hasUnsaved || hasTransaction || isInOpenTransactionScope)
@@ -57,6 +57,9 @@ internal sealed partial class ContextFence
             _entityTracker.OnOutermostRequestCompleted(locks);
         return false;
     }
+
+    /// <inheritdoc cref="LockedEntityTracker.CapturePriorChanges"/>
+    public void CapturePriorChanges(RunningLease call, object? changedEntity) => _entityTracker.CapturePriorChanges(call, changedEntity);
 
     /// <inheritdoc cref="LockedEntityTracker.WatchOldEntities"/>
     public void WatchOldEntities(RunningRequest request) => _entityTracker.WatchOldEntities(request);

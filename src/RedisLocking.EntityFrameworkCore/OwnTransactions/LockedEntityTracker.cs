@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -23,6 +24,9 @@ internal sealed class LockedEntityTracker(DbContext context)
 
     // The leases of the previous request, if the context has sent no command without them since. Its entities aren't stale under the same leases.
     private IReadOnlyList<HeldLock> _previousLocks = [];
+
+    // The keys are weak, because the context isn't notified when a call completes without having used it.
+    private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
@@ -50,12 +54,24 @@ internal sealed class LockedEntityTracker(DbContext context)
     public void Clear()
     {
         _unsaved = [];
+        _priorChanges = null;
         _loadedBeforeLock = null;
         _attachedAfterRead = null;
         _hasReadWithoutLock = false;
         _watchedRequest = null;
         _oldEntityChanges = null;
         _previousLocks = [];
+    }
+
+    /// <summary>
+    /// Remembers the changes that precede a <c>RunWithFenceAsync</c> call, unless that was already done. Call this as early as possible: when the call starts
+    /// if it has the context's scope, and otherwise when it first uses the context.
+    /// </summary>
+    /// <remarks>An endpoint or a message doesn't need this, because it holds its lock until all changes of its scope are saved.</remarks>
+    public void CapturePriorChanges(RunningLease call, object? changedEntity)
+    {
+        var priorChanges = LazyInitializer.EnsureInitialized(ref _priorChanges, static () => []);
+        priorChanges.GetOrAdd(call, _ => new PriorChanges(context, changedEntity));
     }
 
     /// <summary>Watches whether a new request changes entities that were loaded before its lock, and leaves them for a late save.</summary>
@@ -91,6 +107,7 @@ internal sealed class LockedEntityTracker(DbContext context)
         if (source != CommandSource.SaveChanges)
             return null;
 
+        ForgetPriorChanges();
         var completed = Interlocked.Exchange(ref _watchedRequest, null);
         return completed?.Request;
     }
@@ -128,11 +145,11 @@ internal sealed class LockedEntityTracker(DbContext context)
     public string? FindModifiedOldEntityType() => _loadedBeforeLock is { Count: > 0 } loadedBefore ? FindModifiedEntityType(loadedBefore) : null;
 
     /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
-    public bool TrackUnsavedChanges(List<HeldLock> locks)
+    public bool TrackUnsavedChanges(RunningRequest request, List<HeldLock> locks)
     {
         try
         {
-            return TrackUnsaved(locks, TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
+            return TrackUnsaved(request, locks, TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
         }
         catch (InvalidOperationException)
         {
@@ -141,10 +158,26 @@ internal sealed class LockedEntityTracker(DbContext context)
     }
 
     /// <summary>Does the same as <see cref="TrackUnsavedChanges"/> for a context that might be in use on another thread.</summary>
-    public bool TrackUnsavedChangesWithoutDetection(List<HeldLock> locks) => TrackUnsaved(locks, OldEntityChanges.FindUnsaved(context));
+    public bool TrackUnsavedChangesWithoutDetection(RunningRequest request, List<HeldLock> locks) =>
+        TrackUnsaved(request, locks, EntryReader.FindUnsaved(context));
 
-    private bool TrackUnsaved(List<HeldLock> locks, HashSet<object> entities)
+    // A save writes all changes under the current leases. If it fails, they all remain subject to those leases.
+    private void ForgetPriorChanges()
     {
+        if (_priorChanges is not { } priorChanges)
+            return;
+
+        foreach (var request in RunningRequest.InCurrentFlow())
+            priorChanges.Remove(request);
+    }
+
+    private bool TrackUnsaved(RunningRequest request, List<HeldLock> locks, HashSet<object> entities)
+    {
+        // The prior changes can include one that the call made before it first used the context. After a rejection, that change must not be stored.
+        PriorChanges? prior = null;
+        _priorChanges?.Remove(request, out prior);
+        if (prior is not null && request.Failure is not LockLostException)
+            entities.ExceptWith(prior.FindUntouched());
         if (entities.Count == 0)
             return false;
 

@@ -1,0 +1,41 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Update;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>Reads the entries of a context that another thread might be using. It avoids <c>ChangeTracker</c>, whose change detection modifies them.</summary>
+internal static class EntryReader
+{
+    public static IEnumerable<IUpdateEntry> GetEntries(DbContext context) => context.GetService<IUpdateAdapterFactory>().Create().Entries;
+
+    public static object GetEntity(IUpdateEntry entry) => entry.ToEntityEntry().Entity;
+
+    /// <summary>Returns the entities that have unsaved changes. Entities that the context doesn't track yet are missed.</summary>
+    public static HashSet<object> FindUnsaved(DbContext context) => FindEntities(() => GetEntries(context).Where(HasChanges));
+
+    public static HashSet<object> FindEntities(Func<IEnumerable<IUpdateEntry>> getEntries) =>
+        new(ReadOrEmpty(() => getEntries().Select(GetEntity)), ReferenceEqualityComparer.Instance);
+
+    public static bool HasChanges(IUpdateEntry entry)
+    {
+        if (entry.EntityState != EntityState.Unchanged)
+            return true;
+
+        var needsComparison = entry.EntityType.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
+        return needsComparison && entry.EntityType.GetFlattenedProperties()
+            .Any(property => !property.GetValueComparer().Equals(entry.GetCurrentValue(property), entry.GetOriginalValue(property)));
+    }
+
+    public static List<T> ReadOrEmpty<T>(Func<IEnumerable<T>> read)
+    {
+        try
+        {
+            return [.. read()];
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return []; // The context is disposed or in use on another thread, which must not fail the request.
+        }
+    }
+}
