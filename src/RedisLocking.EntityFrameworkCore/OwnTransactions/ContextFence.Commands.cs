@@ -106,8 +106,8 @@ internal sealed partial class ContextFence
 
     private void WarnBeforeCommand(FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction)
     {
-        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _entityTracker.FindModifiedOldEntityType() is { } entityTypeName)
-            FenceWarnings.OnSaveOfOldEntity(RunningRequest.Innermost, entityTypeName);
+        if (steps.HasFlag(FenceSteps.WarnOfOldEntities))
+            _entityTracker.OldEntities.WarnOfSave();
         if (steps.HasFlag(FenceSteps.TrackRead))
             Warnings.BeforeUnfencedRead(_transaction);
         Warnings.BeforeCommand(locks, transaction, steps);
@@ -138,8 +138,6 @@ internal sealed partial class ContextFence
         var completedRequest = _entityTracker.OnCommand(locks, source);
         if (completedRequest is not null)
             Warnings.OnWriteAfterRequest(completedRequest);
-        if (source == CommandSource.SaveChanges)
-            _entityTracker.WarnOfOldEntitiesInLateSave();
 
         OpenTracker.ExpectsOpenByEF = false;
 

@@ -42,6 +42,8 @@ internal sealed partial class ContextFence
             hasUnsaved = _entityTracker.TrackUnsavedChangesWithoutDetection(request, locks);
 
         var isInOpenTransactionScope = _transaction is { DriverTransaction: null, IsOpen: true };
+        var openTransaction = hasTransaction || isInOpenTransactionScope ? _transaction : null;
+        _entityTracker.OldEntities.OnRequestCompleted(request, IsUncommitted);
         if (hasUnsaved || hasTransaction || isInOpenTransactionScope)
         {
             foreach (var held in locks)
@@ -53,19 +55,19 @@ internal sealed partial class ContextFence
         var enclosingLocks = RunningRequest.InCurrentFlow().Where(other => other != request).SelectMany(HeldLock.From);
         if (!belongsToScope && locks.Except(enclosingLocks).Any())
             _entityTracker.WatchForLateSave(request);
-        if (request.Enclosing is null)
-            _entityTracker.OnOutermostRequestCompleted(locks);
         return false;
+
+        bool IsUncommitted() => openTransaction is { IsOpen: true } || (hasUnsaved && _entityTracker.HasUnsaved);
     }
 
     /// <inheritdoc cref="LockedEntityTracker.CapturePriorChanges"/>
     public void CapturePriorChanges(RunningLease call, object? changedEntity) => _entityTracker.CapturePriorChanges(call, changedEntity);
 
-    /// <inheritdoc cref="LockedEntityTracker.WatchOldEntities"/>
-    public void WatchOldEntities(RunningRequest request) => _entityTracker.WatchOldEntities(request);
+    /// <inheritdoc cref="OldEntityTracker.Watch"/>
+    public void WatchOldEntities(RunningRequest request) => _entityTracker.OldEntities.Watch(request);
 
-    /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
-    public void OnAttached(object entity) => _entityTracker.OnAttached(entity);
+    /// <inheritdoc cref="OldEntityTracker.OnAttached"/>
+    public void OnAttached(object entity) => _entityTracker.OldEntities.OnAttached(entity);
 
     public void OnSaved()
     {

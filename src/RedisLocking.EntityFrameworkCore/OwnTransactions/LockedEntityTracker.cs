@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Tracking;
@@ -9,24 +8,19 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Tracks the entities that were loaded before a lock was acquired, or that are still unsaved when their request completes. It doesn't modify them. A request
-/// is an endpoint call or a message that runs under a lock. A late save is a <c>SaveChanges</c> call after that request has completed.
+/// Tracks the entities that are still unsaved when their request completes. It doesn't modify them. A request is an endpoint call, a message or a
+/// <c>RunWithFenceAsync</c> call that runs under a lock. A late save is a <c>SaveChanges</c> call after that request has completed.
 /// </summary>
 internal sealed class LockedEntityTracker(DbContext context)
 {
     // Immutable, because a request can complete while another thread uses the context.
     private ImmutableList<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
-    private HashSet<object>? _loadedBeforeLock;
-    private HashSet<object>? _attachedAfterRead;
-    private bool _hasReadWithoutLock;
     private CompletedRequest? _watchedRequest;
-    private OldEntityChanges? _oldEntityChanges;
-
-    // The leases of the previous request, if the context has sent no command without them since. Its entities aren't stale under the same leases.
-    private IReadOnlyList<HeldLock> _previousLocks = [];
 
     // The keys are weak, because the context isn't notified when a call completes without having used it.
     private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
+
+    public OldEntityTracker OldEntities { get; } = new(context);
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
@@ -47,7 +41,7 @@ internal sealed class LockedEntityTracker(DbContext context)
             return;
 
         // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
-        var unsaved = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(TrackedEntities.IsUnsaved));
+        var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
         ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.Entities.Overlaps(unsaved)));
     }
 
@@ -55,12 +49,8 @@ internal sealed class LockedEntityTracker(DbContext context)
     {
         _unsaved = [];
         _priorChanges = null;
-        _loadedBeforeLock = null;
-        _attachedAfterRead = null;
-        _hasReadWithoutLock = false;
         _watchedRequest = null;
-        _oldEntityChanges = null;
-        _previousLocks = [];
+        OldEntities.Clear();
     }
 
     /// <summary>
@@ -74,31 +64,11 @@ internal sealed class LockedEntityTracker(DbContext context)
         priorChanges.GetOrAdd(call, _ => new PriorChanges(context, changedEntity));
     }
 
-    /// <summary>Watches whether a new request changes entities that were loaded before its lock, and leaves them for a late save.</summary>
-    public void WatchOldEntities(RunningRequest request)
-    {
-        if (!_hasReadWithoutLock || HeldLock.From(request).All(_previousLocks.Contains))
-            return;
-
-        // An enclosing request that has an exclusive lock is already being watched.
-        var isNested = RunningRequest.InCurrentFlow().Any(other => other != request && HeldLock.From(other).Any());
-        if (!isNested)
-            OldEntityChanges.Watch(context, request, changes => _oldEntityChanges = changes);
-    }
-
-    /// <summary>Logs a warning if the save that is running writes a change that <see cref="WatchOldEntities"/> has detected.</summary>
-    public void WarnOfOldEntitiesInLateSave()
-    {
-        var changes = Interlocked.Exchange(ref _oldEntityChanges, null);
-        if (changes is not null && FindModifiedEntityType(changes.Entities) is { } entityTypeName)
-            FenceWarnings.OnSaveOfOldEntity(changes.Request, entityTypeName);
-    }
-
     /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
     /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
     public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        UpdateLoadedBeforeLock(locks, source);
+        OldEntities.OnCommand(source);
 
         // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
         // that the enclosing requests already held.
@@ -113,36 +83,10 @@ internal sealed class LockedEntityTracker(DbContext context)
     }
 
     /// <summary>
-    /// Called when the application attaches an entity. If any context has already read under a current lock, the entity might come from that read, so it
-    /// isn't treated as loaded before the lock.
-    /// </summary>
-    public void OnAttached(object entity)
-    {
-        if (!_hasReadWithoutLock || !HeldLock.FromCurrentFlow().Exists(held => held.HasRead))
-            return;
-
-        _attachedAfterRead ??= new HashSet<object>(ReferenceEqualityComparer.Instance);
-        _attachedAfterRead.Add(entity);
-    }
-
-    /// <summary>
-    /// Treats the tracked entities as loaded before the next lock. An entity that was loaded under a previous lease is as stale as one loaded without a lock.
-    /// </summary>
-    public void OnOutermostRequestCompleted(List<HeldLock> locks)
-    {
-        if (!_hasReadWithoutLock)
-            _previousLocks = locks;
-        _hasReadWithoutLock = true;
-    }
-
-    /// <summary>
     /// Attributes the next save to a request that has completed, so that a warning can be logged. Call this instead of <see cref="TrackUnsavedChanges"/>
     /// if the context might be in use on another thread, because its change tracker can't be read safely.
     /// </summary>
     public void WatchForLateSave(RunningRequest request) => _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow());
-
-    /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
-    public string? FindModifiedOldEntityType() => _loadedBeforeLock is { Count: > 0 } loadedBefore ? FindModifiedEntityType(loadedBefore) : null;
 
     /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
     public bool TrackUnsavedChanges(RunningRequest request, List<HeldLock> locks)
@@ -182,49 +126,9 @@ internal sealed class LockedEntityTracker(DbContext context)
             return false;
 
         ImmutableInterlocked.Update(ref _unsaved, current => current.AddRange(locks.Select(held => (held, entities))));
+        if (request is RunningLease call)
+            OldEntities.OnChangesLeft(call, entities);
         return true;
-    }
-
-    // If the entity has a concurrency token, EF Core itself rejects a stale save.
-    private static bool CanOverwrite(EntityEntry entry) =>
-        entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
-
-    private string? FindModifiedEntityType(HashSet<object> entities)
-    {
-        var modified = GetEntriesWithoutDetection()
-            .Find(entry => entry.State == EntityState.Modified && entities.Contains(entry.Entity) && CanOverwrite(entry));
-        return modified?.Metadata.ShortName();
-    }
-
-    // If the tracked entities might be stale, the first command under the lock marks them as loaded before the lock. Entities that can't overwrite newer
-    // data, or that might have been read under the lock, are excluded.
-    private void UpdateLoadedBeforeLock(IReadOnlyList<HeldLock> locks, CommandSource source)
-    {
-        if (locks.Count == 0)
-        {
-            _loadedBeforeLock = null;
-            _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
-        }
-        else if (locks.All(_previousLocks.Contains))
-        {
-            _hasReadWithoutLock = false;
-        }
-        else if (_hasReadWithoutLock)
-        {
-            _loadedBeforeLock = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(CanOverwrite));
-            _loadedBeforeLock.ExceptWith(_attachedAfterRead ?? []);
-            _hasReadWithoutLock = false;
-        }
-
-        _attachedAfterRead = null;
-        _previousLocks = [];
-    }
-
-    // Change detection is paused, because it would interfere with the query or save that is running.
-    private List<EntityEntry> GetEntriesWithoutDetection()
-    {
-        using var pause = new DetectionPause(context.ChangeTracker);
-        return [.. context.ChangeTracker.Entries()];
     }
 
     /// <summary>Represents a request that is watched for a late save, and the locks of the enclosing requests that were still held when it completed.</summary>

@@ -10,10 +10,12 @@ internal sealed record OldEntityChanges(RunningRequest Request, HashSet<object> 
     // Limits the cost for a scope that tracks many entities and sends a message for each.
     private const int MaxEntities = 100;
 
-    /// <summary>Watches the entities that the context tracks now, and reports those that have unsaved changes when the request completes.</summary>
-    public static void Watch(DbContext context, RunningRequest request, Action<OldEntityChanges> onChanged)
+    /// <summary>Watches the old entities that the context tracks now, and reports those that have unsaved changes when the request completes.</summary>
+    public static void Watch(DbContext context, RunningRequest request, Func<object, bool> isOld, Action<OldEntityChanges> onChanged)
     {
-        var unchanged = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context).Take(MaxEntities).Where(entry => !EntryReader.HasChanges(entry)));
+        var unchanged = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context)
+            .Take(MaxEntities)
+            .Where(entry => isOld(EntryReader.GetEntity(entry)) && !EntryReader.HasChanges(entry)));
         if (unchanged.Count == 0)
             return;
 

@@ -15,6 +15,13 @@ internal static class TrackedEntities
     /// </summary>
     public static List<EntityEntry> GetUnsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(IsUnsaved)];
 
+    /// <summary>Returns all entries without detecting changes, which would interfere with a query or save that is running.</summary>
+    public static List<EntityEntry> GetWithoutDetection(DbContext context)
+    {
+        using var pause = new DetectionPause(context.ChangeTracker);
+        return [.. context.ChangeTracker.Entries()];
+    }
+
     // The states are listed explicitly, because a failed Attach leaves a detached entry in the change tracker.
     public static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
 

@@ -217,7 +217,7 @@ public abstract class RunWithFenceContract(Databases databases, Provider provide
         Writer.NewScope => BuyAsync(DisposeAfterTest(Scope.CreateAsyncScope()).ServiceProvider.GetRequiredService<ShopDb>()),
         Writer.ContextFactory => BuyAsync(NewContext()),
         Writer.RetriedTransaction => Db.Database.CreateExecutionStrategy().ExecuteAsync(() => BuyInTransactionAsync(Db)),
-        Writer.NestedMessage => RunLockedAsync(() => BuyAsync(Db), new Sell(OtherProductId)),
+        Writer.NestedMessage => RunLockedAsync(() => BuyAsync(NewContext()), new Sell(OtherProductId)),
         Writer.NestedFencedMessage => RunLockedAsync(() => BuyAsync(Db), new FencedSell(OtherProductId)),
         _ => RunLockedAsync(() => BuyAsync(Db), new SellWithHeldLease(Id)),
     };
