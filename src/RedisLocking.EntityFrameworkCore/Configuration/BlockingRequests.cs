@@ -4,18 +4,31 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.EntityFrameworkCore.Configuration;
 
 /// <summary>
-/// Remembers, for one registered context type, the endpoints and message types that have blocked a thread until a connection pooler assigned a server
-/// connection to their transaction.
+/// Remembers, for one registered context type, the endpoints and message types whose transactions should wait asynchronously for a connection pooler when
+/// they begin. That applies only while their synchronous token checks are <em>immediate</em>, which means that they directly follow that point.
 /// </summary>
 internal sealed class BlockingRequests
 {
-    private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.Ordinal);
+    // A handler that waits only in some requests must remain excluded. One that was delayed once by a garbage collection must not be excluded forever.
+    private const int ChecksAfterDelay = 100;
 
-    public bool ContainsCurrent => RunningRequest.Innermost is { } request && _names.ContainsKey(request.Name);
+    // For each request name, the number of consecutive immediate checks that are still required.
+    private readonly ConcurrentDictionary<string, int> _requiredChecks = new(StringComparer.Ordinal);
 
-    public void AddCurrent()
+    public bool ContainsCurrent => RunningRequest.Innermost is { } request && _requiredChecks.TryGetValue(request.Name, out var required) && required == 0;
+
+    /// <summary>Reports that the current request is behind a pooler, and that its check was immediate.</summary>
+    public void OnImmediateCheck()
     {
         if (RunningRequest.Innermost is { } request)
-            _names.TryAdd(request.Name, true);
+            _requiredChecks.AddOrUpdate(request.Name, addValue: 0, static (_, required) => Math.Max(required - 1, 0));
+    }
+
+    /// <summary>Reports that the current request has done other work before its check.</summary>
+    public void OnDelayedCheck()
+    {
+        // JIT compilation can delay the first check, so the second one decides.
+        if (RunningRequest.Innermost is { } request)
+            _requiredChecks.AddOrUpdate(request.Name, addValue: 1, static (_, _) => ChecksAfterDelay);
     }
 }

@@ -231,6 +231,8 @@ internal sealed class ContextState
         Fence?.OnRequestStarted(request);
         if (outer.Owner is { } owner)
             request.DeferReleaseTo(owner.DeferredLeases);
+
+        Fence?.OnTransactionAvailable();
         if (outer.IsExposed && Fence is not { MayBlockOnPooler: true })
             BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
     }

@@ -41,6 +41,7 @@ internal sealed partial class ContextFence
         var locks = HeldLock.FromCurrentFlow();
         var transaction = GetCurrentTransaction();
         transaction?.HasSentStatement = true;
+        transaction?.UnusedSince = null;
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
             locks.AddRange(_entityTracker.GetLocksOfUnsavedChanges());

@@ -1,4 +1,5 @@
 using System.Reflection;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -7,8 +8,9 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 // with the first statement of a transaction, so that statement waits for a server connection. If every thread of the pool blocks in it, the transactions
 // that have the server connections can't continue.
 //
-// The remedy is to await another statement first. That costs a round trip and starts the transaction earlier, so it applies only to an endpoint or message
-// type that has already begun a transaction with the synchronous check, behind a pooler.
+// The remedy is to await another statement first. That costs a round trip, and occupies a server connection from then on. If the handler then waits for
+// another system or a second connection, it can exceed the server's idle timeout or deadlock the pool. The remedy therefore applies only to an endpoint or
+// message type whose previous checks, behind a pooler, have directly followed the start of the transaction.
 internal sealed partial class ContextFence
 {
     // Unlike a query, this statement creates no snapshot, and can precede SET TRANSACTION.
@@ -16,28 +18,46 @@ internal sealed partial class ContextFence
 
     private static readonly TimeSpan LongBlockingTime = TimeSpan.FromSeconds(1);
 
+    // Longer than a busy machine usually suspends a thread, and shorter than most calls to another system.
+    private static readonly TimeSpan MaxImmediateDelay = TimeSpan.FromMilliseconds(25);
+
     /// <summary>Gets a value indicating whether the current request should call <see cref="WaitForServerConnectionAsync"/> in a new transaction.</summary>
     public bool MayBlockOnPooler => options.BlockingRequests.ContainsCurrent;
 
     /// <summary>Waits until the pooler has assigned a server connection to the current transaction, if there is one.</summary>
-    public Task WaitForServerConnectionAsync(CancellationToken cancellationToken)
+    public async Task WaitForServerConnectionAsync(CancellationToken cancellationToken)
     {
         // Tenants of one context type can have different database providers.
         if (!_checker.Rows.Provider.HasPoolers || GetCurrentTransaction() is not { HasSentStatement: false } transaction)
-            return Task.CompletedTask;
+            return;
         if (transaction.FindSession(connection.DbConnection) is not { } session)
-            return Task.CompletedTask;
+            return;
 
         transaction.HasSentStatement = true;
         session.CommandTimeout = connection.CommandTimeout;
-        return session.ExecuteAsync(StatementWithoutEffect, [], cancellationToken);
+        await session.ExecuteAsync(StatementWithoutEffect, [], cancellationToken).ConfigureAwait(false);
+        transaction.UnusedSince = ReadRequestClock();
     }
+
+    /// <summary>Starts to measure the delay of the synchronous check. Call this wherever <see cref="WaitForServerConnectionAsync"/> could apply.</summary>
+    public void OnTransactionAvailable()
+    {
+        if (_transaction is { HasSentStatement: false } transaction)
+            transaction.UnusedSince = ReadRequestClock();
+    }
+
+    private static ClockReading? ReadRequestClock() =>
+        RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
 
     /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
     private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check)
     {
-        var time = locks[0].Time;
-        var start = time.GetTimestamp();
+        var delay = check.Transaction?.UnusedSince?.Elapsed;
+        check.Transaction?.UnusedSince = null;
+        if (delay > MaxImmediateDelay)
+            options.BlockingRequests.OnDelayedCheck();
+
+        var start = new ClockReading(locks[0].Time);
         var needsServerConnection = _checker.Rows.Provider.HasPoolers && check.Transaction is not { HasSentStatement: true };
         try
         {
@@ -46,17 +66,18 @@ internal sealed partial class ContextFence
         finally
         {
             if (needsServerConnection)
-                OnThreadBlocked(locks[0], check.Transaction, time.GetElapsedTime(start));
+                OnThreadBlocked(locks[0], check.Transaction, start.Elapsed, wasImmediate: delay <= MaxImmediateDelay);
         }
     }
 
-    private void OnThreadBlocked(HeldLock held, GuardedTransaction? transaction, TimeSpan duration)
+    private void OnThreadBlocked(HeldLock held, GuardedTransaction? transaction, TimeSpan duration, bool wasImmediate)
     {
         if (transaction?.SessionId is long sessionId)
         {
             if (IsDirectConnectionTo(sessionId))
                 return;
-            options.BlockingRequests.AddCurrent();
+            if (wasImmediate)
+                options.BlockingRequests.OnImmediateCheck();
         }
 
         if (duration >= LongBlockingTime)

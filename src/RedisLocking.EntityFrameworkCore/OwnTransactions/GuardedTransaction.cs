@@ -49,6 +49,9 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets or sets whether the transaction is known to have sent a statement, so that it has a server connection even behind a pooler.</summary>
     public bool HasSentStatement { get; set; }
 
+    /// <summary>Gets or sets the time at which a handler received the transaction. It's null after the handler has used it.</summary>
+    public ClockReading? UnusedSince { get; set; }
+
     /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
     public bool HasSnapshot { get; set; }
 

@@ -52,6 +52,37 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
     }
 
     [Fact]
+    public async Task Transaction_does_not_start_early_for_a_handler_that_waits_before_its_check()
+    {
+        Start(database: await ConnectThroughAsync(Pool.PgBouncer));
+
+        for (var request = 0; request < 3; request++)
+            (await BeginsOnServerAsync(new Sell(Id), waits: true)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Delay_of_only_the_first_request_does_not_prevent_the_early_start()
+    {
+        Start(database: await ConnectThroughAsync(Pool.PgBouncer));
+        await BeginsOnServerAsync(new Sell(Id), waits: true);
+        await BeginsOnServerAsync(new Sell(Id));
+
+        (await BeginsOnServerAsync(new Sell(Id))).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Later_delay_suspends_the_early_start_for_100_requests()
+    {
+        Start(database: await ConnectThroughAsync(Pool.PgBouncer));
+        await BeginsOnServerAsync(new Sell(Id));
+        await BeginsOnServerAsync(new Sell(Id), waits: true);
+
+        for (var request = 0; request < 100; request++)
+            (await BeginsOnServerAsync(new Sell(Id))).ShouldBeFalse();
+        (await BeginsOnServerAsync(new Sell(Id))).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Transaction_exposed_before_the_lock_is_still_checked_before_the_handler_behind_a_pooler()
     {
         Start(database: await ConnectThroughAsync(Pool.PgBouncer));
@@ -83,7 +114,7 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
     }
 
     /// <summary>Sends a message that calls <c>GetDbTransaction()</c>, and returns whether PostgreSQL had started the transaction before that call.</summary>
-    private async Task<bool> BeginsOnServerAsync(object message)
+    private async Task<bool> BeginsOnServerAsync(object message, bool waits = false)
     {
         const string FindOpenTransaction = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND state = 'idle in transaction'";
         await using var observer = Database.NewShop();
@@ -95,6 +126,8 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             found = await TestDatabase.ExecuteScalarAsync(observer, FindOpenTransaction);
+            if (waits)
+                Time.Advance(TimeSpan.FromMilliseconds(30));
             _ = transaction.GetDbTransaction();
             await transaction.CommitAsync();
         }

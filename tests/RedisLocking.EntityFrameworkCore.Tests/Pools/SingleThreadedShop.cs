@@ -39,7 +39,7 @@ internal sealed class SingleThreadedShop(IServiceProvider services)
         else if (style is HandlerStyle.Guard or HandlerStyle.DapperWithAcquiredLease)
         {
             await using var lease = await _locks.Mutex($"product:{id}").AcquireAsync(TimeSpan.Zero);
-            await (style == HandlerStyle.Guard ? handler(lease) : lease.RunWithFenceAsync(() => handler(null)));
+            await (style == HandlerStyle.Guard ? handler(lease) : lease.RunWithFenceAsync(() => handler(null), scope));
         }
         else
         {
