@@ -12,7 +12,11 @@ internal static partial class FencingLog
     /// <summary>The category of the events that don't belong to a request.</summary>
     public const string Category = "RedisLocking.Fencing";
 
-    public const string PoolSizeAdvice = "set Maximum Pool Size so that all application instances together don't exceed the pooler's pool";
+    /// <summary>The advice for a statement that has waited on PostgreSQL, where the client can't distinguish a locked row from a full pooler.</summary>
+    public const string WaitAdvice =
+        "On a direct connection, the check probably waited for the transaction of a previous holder. Set IdleLimit to terminate such transactions. "
+        + "Behind a pooler such as PgBouncer, it might have waited for a server connection instead. If the pooler has waiting clients, set "
+        + "Maximum Pool Size so that all application instances together don't exceed the pooler's pool";
 
     private const string OwnTransactionsAdvice =
         "remove [Fenced], and use AddFence<TContext>() alone. That fences only under [Locked], and not under [Idempotent]";
@@ -38,7 +42,8 @@ internal static partial class FencingLog
 
     [LoggerMessage(104, LogLevel.Warning,
         "{Request} saves a {Entity} that was loaded before its lock, so it might overwrite a change made by a previous lock holder. Load it under "
-        + "the lock, after ChangeTracker.Clear(), or load it with AsNoTracking() before the lock",
+        + "the lock. Before the lock, select only IDs or use AsNoTracking(). In a loop, use a new scope for each item. If this lock doesn't protect "
+        + "the entity, such as a job's outbox row, update it with ExecuteUpdate",
         EventName = "LoadedBeforeLock")]
     public static partial void SavingEntityLoadedBeforeLock(ILogger logger, string request, string entity);
 
@@ -89,8 +94,9 @@ internal static partial class FencingLog
     public static partial void SqlWithoutFenceTable(ILogger logger, string request, string context);
 
     [LoggerMessage(113, LogLevel.Warning,
-        "{Request} completed before a {Context} that it had used was saved, so that save is not fenced. Only the context of the request's scope "
-        + "defers the release of the lock. Save before the handler returns, or acquire the lock in the background work")]
+        "{Request} completed before a {Context} that it had used was saved, so that save is not fenced. If the save needs the lock, save before the "
+        + "handler or the call returns. In background work, create a new scope, acquire the lock, and load and save inside lease.RunWithFenceAsync. "
+        + "If the save doesn't need the lock, use another context for it")]
     public static partial void SavedAfterRequest(ILogger logger, string request, string context);
 
     [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
@@ -165,8 +171,7 @@ internal static partial class FencingLog
 
     [LoggerMessage(134, LogLevel.Warning,
         "{Request} blocked a thread for more than a second to check its fencing token with {Context}, because that check is synchronous in "
-        + "GetDbTransaction() and when Dapper opens the connection. Behind a pooler such as PgBouncer, it waits for a server connection, and many such "
-        + "waits stall the whole process. To wait without blocking, " + PoolSizeAdvice)]
+        + "GetDbTransaction() and when Dapper opens the connection. Many such waits stall the whole process. " + WaitAdvice)]
     public static partial void ThreadBlockedByCheck(ILogger logger, string request, string context);
 
     [LoggerMessage(135, LogLevel.Information,

@@ -121,9 +121,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
             "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
 
         // PostgreSQL reports its own timeouts with these states, so such a statement has reached the server.
-        { SqlState: not (LockNotAvailable or QueryCanceled) } when neededServerConnection && IsTimeout(failure) =>
-            "Behind a pooler such as PgBouncer, it might have waited for a server connection. If the pooler has waiting clients, "
-            + FencingLog.PoolSizeAdvice + ". Otherwise, an open transaction has locked the fence row. Set IdleLimit to terminate such transactions",
+        { SqlState: not (LockNotAvailable or QueryCanceled) } when neededServerConnection && IsTimeout(failure) => FencingLog.WaitAdvice,
         _ when IsTimeout(failure) =>
             "It probably waited for the transaction of a previous holder. On PostgreSQL and MySQL, set IdleLimit to terminate such transactions. "
             + "On SQL Server, end the blocking session. On SQLite, it waits for any writer",

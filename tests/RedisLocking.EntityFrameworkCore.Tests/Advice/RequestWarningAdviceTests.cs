@@ -158,6 +158,20 @@ public sealed class RequestWarningAdviceTests(Databases databases) : RequestAdvi
     }
 
     [Fact]
+    public async Task Unrelated_save_after_RunWithFenceAsync_is_resolved_by_another_context()
+    {
+        await ShouldWarnAsync(LogEventIds.SavedAfterRequest, () => BuyAfterCallAsync(Db));
+
+        await ShouldWorkAsync(99, () => BuyAfterCallAsync(NewContext()));
+
+        async Task BuyAfterCallAsync(ShopDb db)
+        {
+            await FakeLease.New().RunWithFenceAsync(() => Db.Products.CountAsync());
+            await BuyAsync(db);
+        }
+    }
+
+    [Fact]
     public async Task Wait_while_holding_a_previous_lock_is_resolved_by_declaring_all_locks_on_the_enclosing_request()
     {
         await ShouldWarnAsync(LogEventIds.WaitedWhileHoldingLock, () => InTransactionAsync(async () =>

@@ -94,12 +94,11 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
     }
 
     [Fact]
-    public async Task Blocked_check_behind_a_full_pooler_is_attributed_to_the_pooler()
+    public async Task Blocked_check_behind_a_full_pooler_recommends_the_pool_size()
     {
         var database = await ConnectThroughAsync(Pool.PgBouncer, size: 1);
         var impatient = database with { ConnectionString = $"{database.ConnectionString};Command Timeout=5;Cancellation Timeout=-1" };
-        var services = new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddTestLocking().AddDbContext<ShopDb>(impatient.Configure).AddFence<ShopDb>();
-        var shop = new SingleThreadedShop(Build(services));
+        var shop = CreateShop(impatient);
         await shop.InsertAsync(HandlerStyle.Save, NewId()); // Npgsql's first connection sends queries while it opens.
         await using var other = database.NewShop();
         await using var transaction = await other.Database.BeginTransactionAsync();
@@ -110,7 +109,36 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
         Log.CountEvent(LogEventIds.ThreadBlockedByCheck).ShouldBe(1);
         Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
         Log.Count("Maximum Pool Size").ShouldBe(2);
-        Log.Count("previous holder").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Blocked_check_on_a_direct_connection_is_attributed_to_the_previous_holder_and_is_resolved_by_IdleLimit()
+    {
+        var impatient = Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=2" };
+        await using (await PauseHolderAsync(OtherProductId, idleLimit: null))
+            await Should.ThrowAsync<DbException>(() => CreateShop(impatient).InsertAsync(HandlerStyle.DapperWithoutTransaction, OtherProductId));
+
+        Log.CountEvent(LogEventIds.ThreadBlockedByCheck).ShouldBe(1);
+        Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
+        Log.Count("previous holder. Set IdleLimit").ShouldBe(2);
+
+        await using (await PauseHolderAsync(OtherProductId, TimeSpan.FromSeconds(1)))
+            await CreateShop(Database).InsertAsync(HandlerStyle.DapperWithoutTransaction, OtherProductId);
+    }
+
+    /// <summary>Creates an application that uses the system clock, so that it can measure how long a check has blocked.</summary>
+    private SingleThreadedShop CreateShop(TestDatabase database)
+    {
+        var services = new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddTestLocking().AddDbContext<ShopDb>(database.Configure).AddFence<ShopDb>();
+        return new SingleThreadedShop(Build(services));
+    }
+
+    private async Task<ShopDb> PauseHolderAsync(int productId, TimeSpan? idleLimit)
+    {
+        var db = new ShopDb(Database.Options<ShopDb>().UseFencing(idleLimit).Options);
+        await db.Database.BeginTransactionAsync();
+        await db.GuardAsync(new FakeLease(new LockName($"product:{productId}"), Ttl: LeaseOptions.MaxTtl));
+        return db;
     }
 
     /// <summary>Sends a message that calls <c>GetDbTransaction()</c>, and returns whether PostgreSQL had started the transaction before that call.</summary>
