@@ -33,6 +33,8 @@ public sealed class Account
     public int Id { get; set; }
 
     public int Balance { get; set; }
+
+    public DateTime LastFee { get; set; }
 }
 
 public sealed record ProcessedEvent(string EventId)
