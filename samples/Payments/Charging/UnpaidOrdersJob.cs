@@ -5,7 +5,7 @@ using RedisLocking.Jobs;
 namespace Payments.Charging;
 
 /// <summary>Records the results that neither a retry nor a webhook has delivered, and releases the stock of expired orders.</summary>
-public sealed class UnpaidOrdersJob(OrdersDb db, OrderLock orderLock, Checkout checkout, TimeProvider time, ILogger<UnpaidOrdersJob> logger) : ICronJob
+public sealed class UnpaidOrdersJob(OrdersDb db, IServiceScopeFactory scopes, TimeProvider time, ILogger<UnpaidOrdersJob> logger) : ICronJob
 {
     private DateTime Now => time.GetUtcNow().UtcDateTime;
 
@@ -21,16 +21,25 @@ public sealed class UnpaidOrdersJob(OrdersDb db, OrderLock orderLock, Checkout c
         {
             try
             {
-                await orderLock.RunAsync(orderId, ReconcileOrExpireAsync, cancellationToken);
+                // Each order has a new scope, so that the unsaved changes of a failed order can't affect the next one.
+                await using var scope = scopes.CreateAsyncScope();
+                var check = ActivatorUtilities.CreateInstance<UnpaidOrderCheck>(scope.ServiceProvider);
+                await check.RunAsync(orderId, cancellationToken);
             }
             catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
             {
-                // One failing order must not block the others, so discard its changes and continue.
-                db.ChangeTracker.Clear();
                 logger.LogWarning(exception, "Could not check order {OrderId}. The next run will retry it.", orderId);
             }
         }
     }
+}
+
+/// <summary>Checks one order for <see cref="UnpaidOrdersJob"/>.</summary>
+public sealed class UnpaidOrderCheck(OrdersDb db, OrderLock orderLock, Checkout checkout, TimeProvider time)
+{
+    private DateTime Now => time.GetUtcNow().UtcDateTime;
+
+    public Task RunAsync(Guid orderId, CancellationToken cancellationToken) => orderLock.RunAsync(orderId, ReconcileOrExpireAsync, cancellationToken);
 
     #region payment-expiry
     private async Task ReconcileOrExpireAsync(Order order)
