@@ -12,7 +12,7 @@ internal sealed class BlockingRequests
     // A handler that waits only in some requests must remain excluded. One that was delayed once by a garbage collection must not be excluded forever.
     private const int ChecksAfterDelay = 100;
 
-    // For each request name, the number of consecutive immediate checks that are still required.
+    // For each request name, the number of immediate checks that are still required.
     private readonly ConcurrentDictionary<string, int> _requiredChecks = new(StringComparer.Ordinal);
 
     public bool ContainsCurrent => RunningRequest.Innermost is { } request && _requiredChecks.TryGetValue(request.Name, out var required) && required == 0;
@@ -24,11 +24,10 @@ internal sealed class BlockingRequests
             _requiredChecks.AddOrUpdate(request.Name, addValue: 0, static (_, required) => Math.Max(required - 1, 0));
     }
 
-    /// <summary>Reports that the current request has done other work before its check.</summary>
+    /// <summary>Reports that the current request has waited for a long time before its check.</summary>
     public void OnDelayedCheck()
     {
-        // JIT compilation can delay the first check, so the second one decides.
         if (RunningRequest.Innermost is { } request)
-            _requiredChecks.AddOrUpdate(request.Name, addValue: 1, static (_, _) => ChecksAfterDelay);
+            _requiredChecks[request.Name] = ChecksAfterDelay;
     }
 }

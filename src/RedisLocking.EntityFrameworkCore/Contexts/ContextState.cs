@@ -249,8 +249,10 @@ internal sealed class ContextState
     /// <inheritdoc cref="ContextFence.BeforeExposingTransactionAsync"/>
     public Task BeforeExposingTransactionAsync(bool isSynchronous)
     {
+        // This comes first, so that the JIT compilation of the check doesn't count as a delay of the handler.
+        var delay = Fence?.StopMeasuringDelay();
         RegisterUse();
-        return Fence?.BeforeExposingTransactionAsync(isSynchronous) ?? Task.CompletedTask;
+        return Fence?.BeforeExposingTransactionAsync(isSynchronous, delay) ?? Task.CompletedTask;
     }
 
     /// <summary>Releases the deferred leases and clears the state when the context is disposed or returned to its pool.</summary>

@@ -18,8 +18,10 @@ internal sealed partial class ContextFence
 
     private static readonly TimeSpan LongBlockingTime = TimeSpan.FromSeconds(1);
 
-    // Longer than a busy machine usually suspends a thread, and shorter than most calls to another system.
+    // A delay up to the first limit enables the remedy, and is shorter than most calls to another system. A delay above the second limit suspends it. A delay
+    // in between changes nothing, because a burst can preempt a thread for that long, which is when the remedy is needed.
     private static readonly TimeSpan MaxImmediateDelay = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxSchedulingDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Gets a value indicating whether the current request should call <see cref="WaitForServerConnectionAsync"/> in a new transaction.</summary>
     public bool MayBlockOnPooler => options.BlockingRequests.ContainsCurrent;
@@ -46,15 +48,21 @@ internal sealed partial class ContextFence
             transaction.UnusedSince = ReadRequestClock();
     }
 
+    /// <summary>Returns how long the handler has left its transaction unused, or null if that wasn't being measured.</summary>
+    public TimeSpan? StopMeasuringDelay()
+    {
+        var delay = _transaction?.UnusedSince?.Elapsed;
+        _transaction?.UnusedSince = null;
+        return delay;
+    }
+
     private static ClockReading? ReadRequestClock() =>
         RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
 
     /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
-    private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check)
+    private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check, TimeSpan? delay)
     {
-        var delay = check.Transaction?.UnusedSince?.Elapsed;
-        check.Transaction?.UnusedSince = null;
-        if (delay > MaxImmediateDelay)
+        if (delay > MaxSchedulingDelay)
             options.BlockingRequests.OnDelayedCheck();
 
         var start = new ClockReading(locks[0].Time);

@@ -171,8 +171,9 @@ internal sealed partial class ContextFence(
     /// commit without EF Core.
     /// </summary>
     /// <param name="isSynchronous">Whether the caller blocks its thread.</param>
+    /// <param name="delay">The result of <see cref="StopMeasuringDelay"/>.</param>
     /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
-    public async Task BeforeExposingTransactionAsync(bool isSynchronous)
+    public async Task BeforeExposingTransactionAsync(bool isSynchronous, TimeSpan? delay)
     {
         if (GetCurrentTransaction() is not { Rejection: null } transaction)
             return;
@@ -187,7 +188,7 @@ internal sealed partial class ContextFence(
         List<HeldLock> unlocked = [.. transaction.Locks.Where(held => !transaction.HasLockedRow(held))];
         var check = RowCheck.Lock(transaction, SqlEffect.RawQuery);
         if (isSynchronous && unlocked.Count > 0)
-            await CheckSynchronouslyAsync(unlocked, check).ConfigureAwait(false);
+            await CheckSynchronouslyAsync(unlocked, check, delay).ConfigureAwait(false);
         else
             await _checker.EnsureRowStateAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
         OnConnectionExposed(transaction.Locks);
@@ -282,7 +283,7 @@ internal sealed partial class ContextFence(
         }
 
         // The caller is the driver's StateChange event, which is synchronous.
-        return CheckSynchronouslyAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read));
+        return CheckSynchronouslyAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), delay: null);
     }
 
     private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)

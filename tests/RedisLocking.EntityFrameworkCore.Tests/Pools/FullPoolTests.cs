@@ -57,25 +57,25 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
         Start(database: await ConnectThroughAsync(Pool.PgBouncer));
 
         for (var request = 0; request < 3; request++)
-            (await BeginsOnServerAsync(new Sell(Id), waits: true)).ShouldBeFalse();
+            (await BeginsOnServerAsync(new Sell(Id), delayMilliseconds: 30)).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task Delay_of_only_the_first_request_does_not_prevent_the_early_start()
+    public async Task Short_delay_does_not_suspend_the_early_start()
     {
         Start(database: await ConnectThroughAsync(Pool.PgBouncer));
-        await BeginsOnServerAsync(new Sell(Id), waits: true);
-        await BeginsOnServerAsync(new Sell(Id));
+        await BeginsOnServerAsync(new Sell(Id), delayMilliseconds: 0);
+        await BeginsOnServerAsync(new Sell(Id), delayMilliseconds: 200);
 
         (await BeginsOnServerAsync(new Sell(Id))).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task Later_delay_suspends_the_early_start_for_100_requests()
+    public async Task Long_delay_suspends_the_early_start_for_100_requests()
     {
         Start(database: await ConnectThroughAsync(Pool.PgBouncer));
         await BeginsOnServerAsync(new Sell(Id));
-        await BeginsOnServerAsync(new Sell(Id), waits: true);
+        await BeginsOnServerAsync(new Sell(Id), delayMilliseconds: 300);
 
         for (var request = 0; request < 100; request++)
             (await BeginsOnServerAsync(new Sell(Id))).ShouldBeFalse();
@@ -142,7 +142,7 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
     }
 
     /// <summary>Sends a message that calls <c>GetDbTransaction()</c>, and returns whether PostgreSQL had started the transaction before that call.</summary>
-    private async Task<bool> BeginsOnServerAsync(object message, bool waits = false)
+    private async Task<bool> BeginsOnServerAsync(object message, int delayMilliseconds = 0)
     {
         const string FindOpenTransaction = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND state = 'idle in transaction'";
         await using var observer = Database.NewShop();
@@ -154,8 +154,7 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             found = await TestDatabase.ExecuteScalarAsync(observer, FindOpenTransaction);
-            if (waits)
-                Time.Advance(TimeSpan.FromMilliseconds(30));
+            Time.Advance(TimeSpan.FromMilliseconds(delayMilliseconds));
             _ = transaction.GetDbTransaction();
             await transaction.CommitAsync();
         }
