@@ -22,8 +22,17 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
         await ReconcileAsync(order);
         if (order.OpenAttempt is { Status: AttemptStatus.Unknown } previous && Now - previous.StartedAt < ResendWindow)
             await ChargeAsync(order, previous);
+        if (order.OpenAttempt?.PaymentMethod != paymentMethod)
+            await CancelPendingAsync(order);
         if (!order.AwaitsCustomer)
             return;
+
+        if (order.Total == 0)   // Providers reject this amount.
+        {
+            order.Status = OrderStatus.Paid;
+            await db.SaveChangesAsync();
+            return;
+        }
 
         // Commit before charging, so that a retry sends the same key and payment method.
         var attempt = new PaymentAttempt { Id = Guid.NewGuid(), OrderId = order.Id, PaymentMethod = paymentMethod, StartedAt = Now };
@@ -52,6 +61,16 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
         }
     }
 
+    // The customer can confirm the charge at the same time, so the provider's response determines the result.
+    public async Task CancelPendingAsync(Order order)
+    {
+        if (order.OpenAttempt?.ChargeId is not { } chargeId)
+            return;
+
+        var charge = await provider.CancelAsync(chargeId);
+        await RecordAsync(order, charge);
+    }
+
     // Only the open attempt can change the order, so results can arrive twice and in any order.
     public async Task RecordAsync(Order order, Charge charge)
     {
@@ -62,6 +81,7 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
             return;
         }
 
+        attempt.ChargeId = charge.Id;
         attempt.Status = charge.Status switch
         {
             ChargeStatus.Succeeded => AttemptStatus.Succeeded,

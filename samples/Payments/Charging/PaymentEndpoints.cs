@@ -14,24 +14,24 @@ public static class PaymentEndpoints
         app.MapPost("/webhook", ReceiveWebhookAsync).AllowAnonymous();
     }
 
-    #region payment-endpoint
     private static async Task<IResult> PayAsync(
         Guid id, PayRequest request, ClaimsPrincipal user,
         OrdersDb db, OrderLock orderLock, Checkout checkout, ILogger<Checkout> logger, CancellationToken ct)
     {
         var customer = user.GetCustomerId();
-        if (!await db.Orders.AnyAsync(o => o.Id == id && o.Customer == customer, ct))
+        var total = await db.Orders.Where(o => o.Id == id && o.Customer == customer).Select(o => (decimal?)o.Total).SingleOrDefaultAsync(ct);
+        if (total is null)
             return Results.NotFound();
-        if (string.IsNullOrWhiteSpace(request.PaymentMethod))
+        if (total != 0 && string.IsNullOrWhiteSpace(request.PaymentMethod))
             return Results.Problem("A payment method is required.", statusCode: 400);
 
         try
         {
-            var order = await orderLock.RunAsync(id, order => checkout.PayAsync(order, request.PaymentMethod), ct);
+            var order = await orderLock.RunAsync(id, order => checkout.PayAsync(order, request.PaymentMethod ?? ""), ct);
             return order switch
             {
                 { Status: OrderStatus.Paid } => Results.Ok(OrderResponse.From(order)),
-                { Status: OrderStatus.Expired } => Results.Problem("The order has expired.", statusCode: 410),
+                { Status: not OrderStatus.Unpaid } => Results.Problem("The order can no longer be paid.", statusCode: 410),
                 { OpenAttempt.Status: AttemptStatus.Pending } => Results.Accepted($"/orders/{id}", OrderResponse.From(order)),
                 { OpenAttempt.Status: AttemptStatus.Unknown } => UnknownOutcome(),
                 _ => Results.Problem("The payment was declined.", statusCode: 402),
@@ -42,10 +42,15 @@ public static class PaymentEndpoints
             logger.LogInformation(exception, "The payment of order {OrderId} has no result yet.", id);
             return UnknownOutcome();
         }
+        catch (DbUpdateException exception)
+        {
+            // After a lost lock, the unique index can reject the payment before the fence does. A retry returns the order's state.
+            logger.LogWarning(exception, "Could not save the payment of order {OrderId}.", id);
+            return UnknownOutcome();
+        }
 
         static IResult UnknownOutcome() => Results.Problem("The payment has no result yet. Try again.", statusCode: 503);
     }
-    #endregion
 
     #region payment-webhook
     private static async Task<IResult> ReceiveWebhookAsync(

@@ -13,6 +13,7 @@ public sealed class UnpaidOrdersJob(OrdersDb db, IServiceScopeFactory scopes, Ti
     {
         var orderIds = await db.Orders
             .Where(o => o.Status == OrderStatus.Unpaid && (o.ReservedUntil < Now || o.Attempts.Any()))
+            .Where(o => !o.Attempts.Any(a => a.Status == AttemptStatus.Pending && a.NextCheckAt > Now))
             .OrderBy(o => o.ReservedUntil)
             .Select(o => o.Id)
             .ToListAsync(cancellationToken);
@@ -45,9 +46,18 @@ public sealed class UnpaidOrderCheck(OrdersDb db, OrderLock orderLock, Checkout 
     private async Task ReconcileOrExpireAsync(Order order)
     {
         await checkout.ReconcileAsync(order);
+        if (Now < order.ReservedUntil)
+            return;
+
+        await checkout.CancelPendingAsync(order);
+        if (order.OpenAttempt is { Status: AttemptStatus.Pending } processing)
+        {
+            processing.NextCheckAt = Now.AddMinutes(30);   // A debit can take days, and providers limit reads.
+            await db.SaveChangesAsync();
+        }
 
         // An order with an open attempt keeps its item, because its card might be charged.
-        if (!order.AwaitsCustomer || Now < order.ReservedUntil)
+        if (!order.AwaitsCustomer)
             return;
 
         await using var transaction = await db.Database.BeginTransactionAsync();

@@ -3,7 +3,6 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Payments.Orders;
 
-#region payment-model
 public enum OrderStatus { Unpaid, Paid, Expired }
 
 public enum AttemptStatus { Unknown, Pending, Succeeded, Declined, Abandoned }
@@ -30,6 +29,8 @@ public sealed class PaymentAttempt
     public required string PaymentMethod { get; init; }   // The provider's token, never a card number.
     public DateTime StartedAt { get; init; }
     public AttemptStatus Status { get; set; }
+    public string? ChargeId { get; set; }   // Null until the provider has reported the charge.
+    public DateTime? NextCheckAt { get; set; }   // Until then, the job skips a pending charge that it couldn't cancel.
 
     public bool IsOpen => Status is AttemptStatus.Unknown or AttemptStatus.Pending;
 }
@@ -42,7 +43,6 @@ public sealed class Payment
     public required string ChargeId { get; init; }
     public decimal Amount { get; init; }
 }
-#endregion
 
 public sealed record OrderResponse(
     Guid Id, decimal Total, [property: JsonConverter(typeof(JsonStringEnumConverter))] OrderStatus Status, bool IsPaymentInProgress)

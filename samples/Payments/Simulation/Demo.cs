@@ -29,6 +29,7 @@ internal sealed class Demo(HttpClient http, OrdersDb db, SimulatedProvider provi
         await PayInTurnAsync("a decline, then another card", TestCards.Declined, TestCards.Good);
         await PayInTurnAsync("a lost response, then another card", TestCards.LostResponse, TestCards.Good);
         await PayInTurnAsync("pending until the webhook arrives", TestCards.Pending);
+        await PayInTurnAsync("3-D Secure closed, then another card", TestCards.NeverConfirmed, TestCards.Good);
         await CompeteForLastTicketAsync();
     }
 

@@ -13,7 +13,7 @@ public sealed class SimulatedProvider(TimeProvider time) : IPaymentProvider
     private readonly Lock _gate = new();
     private readonly Dictionary<Guid, StoredResponse> _responses = [];
     private readonly OrderedDictionary<string, LedgerEntry> _ledger = [];
-    private readonly List<WebhookEvent> _unsentEvents = [];
+    private readonly List<ProviderEvent> _unsentEvents = [];
 
     /// <summary>Gets the time after which a request with a used key creates another charge.</summary>
     public TimeSpan KeyRetention { get; init; } = TimeSpan.FromHours(24);
@@ -49,6 +49,17 @@ public sealed class SimulatedProvider(TimeProvider time) : IPaymentProvider
         return Task.FromResult(searchable.FirstOrDefault(entry => entry.Charge.AttemptId == attemptId)?.Charge);
     }
 
+    public Task<Charge> CancelAsync(string chargeId)
+    {
+        lock (_gate)
+        {
+            var entry = _ledger[chargeId];
+            if (entry.Charge.Status == ChargeStatus.Pending && TestCards.NeedsConfirmation(entry.PaymentMethod))
+                Complete_NeedsLock(entry, ChargeStatus.Declined);
+            return Task.FromResult(_ledger[chargeId].Charge);
+        }
+    }
+
     public Task RefundAsync(string chargeId)
     {
         lock (_gate)
@@ -63,7 +74,12 @@ public sealed class SimulatedProvider(TimeProvider time) : IPaymentProvider
         var body = buffer.ToArray();
 
         // A real provider's SDK also compares in constant time, and checks a timestamp.
-        return request.Headers[SignatureHeader] == Sign(body) ? JsonSerializer.Deserialize<WebhookEvent>(body) : null;
+        if (request.Headers[SignatureHeader] != Sign(body))
+            return null;
+
+        var received = JsonSerializer.Deserialize<ProviderEvent>(body)!;
+        var isResult = received.Type == ProviderEventType.Completed;
+        return new WebhookEvent(received.Id, isResult ? received.Charge : null);
     }
 
     public IReadOnlyList<LedgerEntry> GetLedger()
@@ -72,31 +88,33 @@ public sealed class SimulatedProvider(TimeProvider time) : IPaymentProvider
             return [.. _ledger.Values];
     }
 
-    /// <summary>Gives every pending charge its final status.</summary>
+    /// <summary>Gives the pending charges their final status, except for those that never complete.</summary>
     public void SettlePendingCharges()
     {
         lock (_gate)
         {
             foreach (var entry in GetLedger().Where(entry => entry.Charge.Status == ChargeStatus.Pending))
             {
-                var status = entry.PaymentMethod == TestCards.Pending ? ChargeStatus.Succeeded : ChargeStatus.Declined;
-                Store_NeedsLock(entry with { Charge = entry.Charge with { Status = status } });
+                if (entry.PaymentMethod is TestCards.Pending or TestCards.Debit)
+                    Complete_NeedsLock(entry, ChargeStatus.Succeeded);
+                else if (entry.PaymentMethod is TestCards.PendingThenDeclined or TestCards.DebitThenDeclined)
+                    Complete_NeedsLock(entry, ChargeStatus.Declined);
             }
         }
     }
 
     /// <summary>Returns the events since the previous call. The caller decides when and how often to deliver them.</summary>
-    public IReadOnlyList<WebhookEvent> TakeEvents()
+    public IReadOnlyList<ProviderEvent> TakeEvents()
     {
         lock (_gate)
         {
-            WebhookEvent[] events = [.. _unsentEvents];
+            ProviderEvent[] events = [.. _unsentEvents];
             _unsentEvents.Clear();
             return events;
         }
     }
 
-    public HttpContent CreateSignedContent(WebhookEvent webhook)
+    public HttpContent CreateSignedContent(ProviderEvent webhook)
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(webhook);
         return new ByteArrayContent(body) { Headers = { { SignatureHeader, Sign(body) } } };
@@ -107,23 +125,33 @@ public sealed class SimulatedProvider(TimeProvider time) : IPaymentProvider
     {
         if (request.PaymentMethod == TestCards.ErrorBeforeCharge)
             return null;
+        if (request.Amount <= 0)
+            return new Charge(Id: "", request.AttemptId, request.OrderId, request.Amount, ChargeStatus.Declined);
 
         var status = request.PaymentMethod switch
         {
             TestCards.Good or TestCards.OtherGood or TestCards.LostResponse or TestCards.ErrorAfterCharge => ChargeStatus.Succeeded,
-            TestCards.Pending or TestCards.PendingThenDeclined => ChargeStatus.Pending,
+            var method when TestCards.NeedsConfirmation(method) || TestCards.IsDebit(method) => ChargeStatus.Pending,
             _ => ChargeStatus.Declined,
         };
         var charge = new Charge($"charge-{Guid.NewGuid():N}", request.AttemptId, request.OrderId, request.Amount, status);
+
+        // As with Stripe, a new charge has the same status as a declined one.
+        AddEvent_NeedsLock(ProviderEventType.Created, charge with { Status = ChargeStatus.Declined });
         Store_NeedsLock(new LedgerEntry(charge, request.PaymentMethod, time.GetUtcNow()));
         return request.PaymentMethod == TestCards.ErrorAfterCharge ? null : charge;
     }
 
+    private void Complete_NeedsLock(LedgerEntry entry, ChargeStatus status) => Store_NeedsLock(entry with { Charge = entry.Charge with { Status = status } });
+
     private void Store_NeedsLock(LedgerEntry entry)
     {
         _ledger[entry.Charge.Id] = entry;
-        _unsentEvents.Add(new WebhookEvent($"event-{Guid.NewGuid():N}", entry.Charge));
+        var type = entry.Charge.Status == ChargeStatus.Pending ? ProviderEventType.Pending : ProviderEventType.Completed;
+        AddEvent_NeedsLock(type, entry.Charge);
     }
+
+    private void AddEvent_NeedsLock(ProviderEventType type, Charge charge) => _unsentEvents.Add(new ProviderEvent($"event-{Guid.NewGuid():N}", type, charge));
 
     private string Sign(byte[] body) => Convert.ToHexString(HMACSHA256.HashData(_webhookSecret, body));
 

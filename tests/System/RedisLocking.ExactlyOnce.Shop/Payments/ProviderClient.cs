@@ -15,6 +15,8 @@ internal sealed class ProviderClient(HttpClient http, RequestStop stop) : IPayme
 
     public Task<Charge?> FindChargeAsync(Guid attemptId) => http.GetFromJsonAsync<Charge>($"/charges?attemptId={attemptId}");
 
+    public Task<Charge> CancelAsync(string chargeId) => throw new InvalidOperationException("This provider has no pending charges.");
+
     public Task RefundAsync(string chargeId) => throw new InvalidOperationException("A pause of a few seconds must not cause a refund.");
 
     public Task<WebhookEvent?> ReadWebhookAsync(HttpRequest request) => throw new NotSupportedException("This provider sends no webhooks.");

@@ -52,7 +52,7 @@ public sealed class CheckoutTests : IAsyncLifetime
     {
         var charge = new Charge("foreign", AttemptId: Guid.NewGuid(), OrderId: Guid.NewGuid(), Amount: 10, ChargeStatus.Succeeded);
 
-        var status = await _shop.DeliverAsync(new WebhookEvent("event", charge));
+        var status = await _shop.DeliverAsync(new ProviderEvent("event", ProviderEventType.Completed, charge));
 
         status.ShouldBe(HttpStatusCode.OK);
         _shop.Log.Lines.ShouldHaveSingleItem().ShouldContain("foreign");
@@ -87,19 +87,60 @@ public sealed class CheckoutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pending_order_keeps_its_item_until_the_charge_is_declined()
+    public async Task Payment_that_violates_the_unique_index_returns_503()
     {
-        await PayAsync(TestCards.PendingThenDeclined, HttpStatusCode.Accepted);
-        AdvanceMinutes(3 * 24 * 60);
-        await _shop.RunJobAsync();
-        (await _shop.UseDbAsync(db => db.Products.SingleAsync())).Stock.ShouldBe(0);
+        await _shop.UseDbAsync(db => db.Database.ExecuteSqlRawAsync("CREATE UNIQUE INDEX IX_Payments_OrderId ON Payments (OrderId)"));
+        var paused = await Operation.StartAsync(() => PayAsync(TestCards.Good, HttpStatusCode.ServiceUnavailable), Checkpoint.AfterProviderCall);
 
-        _shop.Provider.SettlePendingCharges();
-        await _shop.RunJobAsync();
+        // Write the other payment without the lock, so that the fence can't reject the request first.
+        await _shop.UseDbAsync(db =>
+        {
+            db.Add(new Payment { OrderId = _orderId, ChargeId = _shop.Provider.GetLedger().Single().Charge.Id });
+            return db.SaveChangesAsync();
+        });
+        await paused.ResumeAsync();
 
-        (await _shop.UseDbAsync(db => db.Products.SingleAsync())).Stock.ShouldBe(1);
+        await _shop.VerifyOnePaymentAsync();
+        _shop.Log.Lines.ShouldContain(line => line.Contains("Could not save the payment"));
+    }
+
+    [Fact]
+    public async Task Free_order_is_paid_without_a_payment_method()
+    {
+        var product = await _shop.AddProductAsync(stock: 1, price: 0);
+        _orderId = await _ann.OrderAsync(product.Id);
+
+        await PayAsync("", HttpStatusCode.OK);
+
+        _shop.Provider.GetLedger().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Order_with_a_status_that_the_application_added_returns_410()
+    {
+        const OrderStatus Canceled = (OrderStatus)100;
+        await _shop.UseDbAsync(db => db.Orders.ExecuteUpdateAsync(set => set.SetProperty(order => order.Status, Canceled)));
+
         await PayAsync(TestCards.Good, HttpStatusCode.Gone);
-        _shop.Log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Column_default_marks_only_the_orders_of_the_previous_application_version_as_paid()
+    {
+        await _shop.UseDbAsync(db => db.Database.ExecuteSqlRawAsync("""
+            DROP INDEX IX_Orders_Status;
+            ALTER TABLE Orders DROP COLUMN Status;
+            ALTER TABLE Orders ADD COLUMN Status INTEGER NOT NULL DEFAULT 1;
+            INSERT INTO Orders (Id, Customer, ProductId, Total, ReservedUntil) VALUES ('00000000-0000-0000-0000-000000000001', 'bob', 1, 0, '0001-01-01');
+            """));
+        var product = await _shop.AddProductAsync(stock: 1);
+        var newOrderId = await _ann.OrderAsync(product.Id);
+        AdvanceMinutes(31);
+
+        await _shop.RunJobAsync();
+
+        var expired = await _shop.UseDbAsync(db => db.Orders.Where(order => order.Status == OrderStatus.Expired).ToListAsync());
+        expired.ShouldHaveSingleItem().Id.ShouldBe(newOrderId);
     }
 
     [Fact]
@@ -156,7 +197,8 @@ public sealed class CheckoutTests : IAsyncLifetime
     [Fact]
     public async Task Webhook_rejects_an_unsigned_event_and_acknowledges_an_unrelated_one()
     {
-        var unrelated = new WebhookEvent("event-1", Charge: null);
+        var charge = new Charge("new", AttemptId: Guid.NewGuid(), _orderId, Amount: 10, ChargeStatus.Declined);
+        var unrelated = new ProviderEvent("event-1", ProviderEventType.Created, charge);
 
         using var unsigned = await _shop.Http.PostAsJsonAsync("webhook", unrelated);
 

@@ -12,9 +12,11 @@ internal enum Rule
 {
     ChargesMatchPayments,
     OnePaymentPerOrder,
+    NoRefundWithoutFault,
     RefundOnlyAfterLongPause,
     GoodCardCanPay,
     StockAddsUp,
+    StockIsReleased,
     ResponseIsTrue,
     NoUnexpectedWarning,
 }
@@ -22,7 +24,7 @@ internal enum Rule
 internal sealed record Violation(Rule Rule, string Details);
 
 /// <summary>Compares the shop's responses and data with the provider's ledger, and with what the customers have ordered.</summary>
-internal sealed class BusinessOracle(TestShop shop)
+internal sealed class BusinessOracle(TestShop shop, bool hasFaults)
 {
     private readonly Lock _gate = new();
 
@@ -42,9 +44,9 @@ internal sealed class BusinessOracle(TestShop shop)
         var ledger = GetLedger(purchase);
         var isTrue = status switch
         {
-            HttpStatusCode.OK => ledger.Any(entry => entry.IsCollected),
-            HttpStatusCode.Accepted => ledger.Any(entry => entry.PaymentMethod is TestCards.Pending or TestCards.PendingThenDeclined),
-            HttpStatusCode.PaymentRequired => card == TestCards.Declined,
+            HttpStatusCode.OK => purchase.IsFree || ledger.Any(entry => entry.IsCollected),
+            HttpStatusCode.Accepted => ledger.Any(entry => CanDelayPayment(entry, card)),
+            HttpStatusCode.PaymentRequired => card == TestCards.Declined && !purchase.IsFree,
             HttpStatusCode.Gone => shop.Clock.GetUtcNow() >= purchase.PlacedAt.AddMinutes(30),
             HttpStatusCode.ServiceUnavailable => true,
             HttpStatusCode.InternalServerError => mayFail,
@@ -53,6 +55,10 @@ internal sealed class BusinessOracle(TestShop shop)
         Check(isTrue, Rule.ResponseIsTrue, $"{purchase} returned {status} for the card {card}");
     }
 
+    public bool HasUncancelableCharge(Purchase purchase) =>
+        GetLedger(purchase).Any(entry => entry.Charge.Status == ChargeStatus.Pending && TestCards.IsDebit(entry.PaymentMethod));
+
+    /// <summary>Checks the final state of the orders, after their reservations have elapsed and the job has run.</summary>
     public async Task CheckPaymentsAsync(IEnumerable<Purchase> purchases)
     {
         var statuses = await shop.UseDbAsync(db => db.Orders.ToDictionaryAsync(order => order.Id, order => order.Status));
@@ -68,9 +74,10 @@ internal sealed class BusinessOracle(TestShop shop)
 
             Check(charges.Order().SequenceEqual(payments.Order()), Rule.ChargesMatchPayments, details);
             Check(charges.All(charge => charge.Amount == purchase.Price), Rule.ChargesMatchPayments, $"{purchase} was charged another price");
-            Check(status == (charges.Count > 0 ? OrderStatus.Paid : OrderStatus.Expired), Rule.ChargesMatchPayments, details);
             Check(payments.Count <= 1, Rule.OnePaymentPerOrder, details);
+            Check(hasFaults || refunds == 0, Rule.NoRefundWithoutFault, details);
             Check(refunds <= purchase.LongPauses, Rule.RefundOnlyAfterLongPause, details);
+            CheckFinalStatus(purchase, status, details);
         }
     }
 
@@ -86,7 +93,7 @@ internal sealed class BusinessOracle(TestShop shop)
     }
 
     /// <summary>Checks that each warning reports an injected fault, so that a history without faults has none.</summary>
-    public void CheckLog(bool hasFaults)
+    public void CheckLog()
     {
         foreach (var entry in shop.Log.Collector.GetSnapshot())
         {
@@ -98,6 +105,26 @@ internal sealed class BusinessOracle(TestShop shop)
                 || entry.Id == RelationalEventId.TransactionError;
             Check(hasFaults && (isInjected || isRecovery || isDuplicate), Rule.NoUnexpectedWarning, $"{entry.Message} {entry.Exception?.Message}");
         }
+    }
+
+    // A debit delays any payment method. An unconfirmed charge delays only a duplicate request.
+    private static bool CanDelayPayment(LedgerEntry entry, string card) =>
+        TestCards.IsDebit(entry.PaymentMethod) || (entry.PaymentMethod == card && TestCards.NeedsConfirmation(card));
+
+    private void CheckFinalStatus(Purchase purchase, OrderStatus status, string details)
+    {
+        var ledger = GetLedger(purchase);
+        var mustBePaid = ledger.Any(entry => entry.IsCollected) || purchase.FinalResponse == HttpStatusCode.OK;
+
+        // A request that crashed might have completed a free order without a response.
+        var mayBePaid = purchase.IsFree ? purchase.HasPaymentRequest : ledger.Any(entry => entry.IsCollected);
+        Check(status == OrderStatus.Paid ? mayBePaid : !mustBePaid, Rule.ChargesMatchPayments, details);
+
+        var pendingCharges = ledger.Count(entry => entry.Charge.Status == ChargeStatus.Pending);
+        if (status == OrderStatus.Unpaid)
+            Check(HasUncancelableCharge(purchase), Rule.StockIsReleased, details);
+        else
+            Check(pendingCharges <= purchase.LongPauses, Rule.ChargesMatchPayments, $"{purchase} is {status}, but can still be charged");
     }
 
     private List<LedgerEntry> GetLedger(Purchase purchase) => [.. shop.Provider.GetLedger().Where(entry => entry.Charge.OrderId == purchase.OrderId)];

@@ -42,12 +42,15 @@ internal static class FlawedRoutes
         app.MapPost("/webhook", async (HttpRequest request, IPaymentProvider provider, ILockProvider locks, OrdersDb db, Checkout checkout) =>
         {
             var webhook = (await provider.ReadWebhookAsync(request))!;
+            if (webhook.Charge is null)
+                return;
+
             await using var lease = await locks.Mutex(getLockName(webhook)).AcquireAsync(TimeSpan.FromSeconds(30));
             if (inbox.Contains(webhook.Id))
                 return;
 
-            var order = await db.Orders.Include(order => order.Attempts).SingleAsync(order => order.Id == webhook.Charge!.OrderId);
-            await checkout.RecordAsync(order, webhook.Charge!);
+            var order = await db.Orders.Include(order => order.Attempts).SingleAsync(order => order.Id == webhook.Charge.OrderId);
+            await checkout.RecordAsync(order, webhook.Charge);
             inbox.Add(webhook.Id);
         }).WithOrder(BeforeSampleRoutes);
     }

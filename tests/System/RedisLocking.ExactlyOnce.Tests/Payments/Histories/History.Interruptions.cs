@@ -60,7 +60,7 @@ internal sealed partial class History
         var competitor = Task.CompletedTask;
         if (paying is not null)
         {
-            var webhook = GetEvents().FindLast(webhook => webhook.Charge!.OrderId == paying.OrderId);
+            var webhook = GetEvents().FindLast(webhook => webhook.Charge.OrderId == paying.OrderId);
             var prefersWebhook = Pick([true, false]);
             competitor = prefersWebhook && webhook is not null ? SendWebhookAsync(webhook) : SendPaymentAsync(paying, PickCard());
             await WaitUntilCompletedOrQueuedAsync(competitor, paying.OrderId).WithTestTimeout();

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.EntityFrameworkCore;
-using Payments.Charging;
 using Payments.Orders;
 using Payments.Simulation;
 using RedisLocking.ExactlyOnce.Tests.Payments.InProcess;
@@ -14,20 +13,26 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
     private const int Steps = 24;
 
     private static readonly string[] OrdinaryCards =
-        [TestCards.Good, TestCards.OtherGood, TestCards.Declined, TestCards.Declined, TestCards.Pending, TestCards.PendingThenDeclined];
+    [
+        TestCards.Good, TestCards.OtherGood, TestCards.Declined, TestCards.Declined, TestCards.Pending, TestCards.PendingThenDeclined,
+        TestCards.NeverConfirmed, TestCards.Debit, TestCards.DebitThenDeclined, TestCards.StuckDebit,
+    ];
 
-    private static readonly string[] AllCards = [.. OrdinaryCards, TestCards.LostResponse, TestCards.ErrorBeforeCharge, TestCards.ErrorAfterCharge];
+    private static readonly string[] FaultyCards = [TestCards.LostResponse, TestCards.ErrorBeforeCharge, TestCards.ErrorAfterCharge];
+
+    // About a third of the cards cause a fault.
+    private static readonly string[] AllCards = [.. OrdinaryCards, .. FaultyCards, .. FaultyCards];
 
     // These lie on both sides of the shop's time limits and the providers' key retention.
     private static readonly double[] DelayMinutes = [0.5, 2, 4.9, 6, 14.5, 16, 31, 7 * 60, 25 * 60, 8 * 24 * 60];
 
     private readonly Random _random = new(seed);
-    private readonly BusinessOracle _oracle = new(shop);
+    private readonly BusinessOracle _oracle = new(shop, hasFaults);
     private readonly Customer[] _customers = [new(shop.Http, "ann"), new(shop.Http, "bob"), new(shop.Http, "eve")];
     private readonly List<Product> _products = [];
     private readonly List<Purchase> _purchases = [];
-    private readonly List<WebhookEvent> _events = [];
-    private readonly ConcurrentBag<WebhookEvent> _acknowledged = [];
+    private readonly List<ProviderEvent> _events = [];
+    private readonly ConcurrentBag<ProviderEvent> _acknowledged = [];
     private readonly ConcurrentQueue<string> _trace = [];
 
     public IReadOnlyList<Violation> Violations => _oracle.Violations;
@@ -45,6 +50,8 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
         };
         _products.Add(await shop.AddProductAsync(stock: 1));
         _products.Add(await shop.AddProductAsync(stock: 6));
+        if (_random.Next(3) == 0)
+            _products.Add(await shop.AddProductAsync(stock: 2, price: 0));
 
         await OrderAsync();
         for (var step = 0; step < Steps; step++)
@@ -105,10 +112,11 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
 
     private async Task<HttpStatusCode> SendPaymentAsync(Purchase purchase, string card, bool mayFail = false)
     {
+        purchase.HasPaymentRequest = true;
         var status = await purchase.Customer.PayAsync(purchase.OrderId, card);
         _trace.Enqueue($"  {purchase} with {card}: {status}");
         if (status is HttpStatusCode.OK or HttpStatusCode.Gone)
-            purchase.IsClosed = true;
+            purchase.FinalResponse = status;
 
         _oracle.CheckResponse(purchase, card, status, mayFail);
         _oracle.Check(hasFaults || status != HttpStatusCode.ServiceUnavailable, Rule.ResponseIsTrue, $"{purchase} returned 503 without a fault");
@@ -132,11 +140,11 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
         await InterruptAsync("webhook", mayFail => SendWebhookAsync(webhook, mayFail));
     }
 
-    private async Task SendWebhookAsync(WebhookEvent webhook, bool mayFail = false)
+    private async Task SendWebhookAsync(ProviderEvent webhook, bool mayFail = false)
     {
         var status = await shop.DeliverAsync(webhook);
-        var purchase = _purchases.Single(purchase => purchase.OrderId == webhook.Charge!.OrderId);
-        _trace.Enqueue($"  event {_events.IndexOf(webhook)} ({purchase}, {webhook.Charge!.Status}): {status}");
+        var purchase = _purchases.Single(purchase => purchase.OrderId == webhook.Charge.OrderId);
+        _trace.Enqueue($"  event {_events.IndexOf(webhook)} ({purchase}, {webhook.Type}, {webhook.Charge.Status}): {status}");
         _oracle.Check(mayFail || status == HttpStatusCode.OK, Rule.ResponseIsTrue, $"a webhook for {purchase} returned {status}");
         if (status == HttpStatusCode.OK)
             _acknowledged.Add(webhook);
@@ -176,7 +184,8 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
                 continue;
 
             var status = await SendPaymentAsync(purchase, TestCards.Good);
-            _oracle.Check(status == HttpStatusCode.OK, Rule.GoodCardCanPay, $"{purchase} returned {status}");
+            var mustWait = status == HttpStatusCode.Accepted && _oracle.HasUncancelableCharge(purchase);
+            _oracle.Check(status == HttpStatusCode.OK || mustWait, Rule.GoodCardCanPay, $"{purchase} returned {status}");
         }
 
         shop.Clock.Advance(TimeSpan.FromMinutes(15));
@@ -190,10 +199,10 @@ internal sealed partial class History(TestShop shop, int seed, bool hasFaults)
         await _oracle.CheckPaymentsAsync(_purchases);
         foreach (var product in _products)
             await _oracle.CheckAndGetStockAsync(product);
-        _oracle.CheckLog(hasFaults);
+        _oracle.CheckLog();
     }
 
-    private List<WebhookEvent> GetEvents()
+    private List<ProviderEvent> GetEvents()
     {
         _events.AddRange(shop.Provider.TakeEvents());
         return _events;

@@ -47,9 +47,25 @@ public sealed class PaymentHistoryTests(ITestOutputHelper output)
     public Task Webhook_without_the_fence_records_a_payment_twice_after_a_pause() =>
         ShouldViolateAsync(Rule.OnePaymentPerOrder, FlawedRoutes.MapWebhookWithoutFence, hasFaults: true);
 
+    [Fact]
+    public async Task Recipe_of_version_0_9_refunds_good_payments_and_blocks_orders()
+    {
+        await using var shop = await TestShop.StartAsync();
+        shop.CreateAdapter = provider => new FlawedAdapter(provider);
+
+        await ShouldViolateAsync(Rule.NoRefundWithoutFault, shop, hasFaults: false);
+        await ShouldViolateAsync(Rule.StockIsReleased, shop, hasFaults: false);
+        await ShouldViolateAsync(Rule.GoodCardCanPay, shop, hasFaults: false);
+    }
+
     private async Task ShouldViolateAsync(Rule rule, Action<WebApplication> mapFlawedRoute, bool hasFaults)
     {
         await using var shop = await TestShop.StartAsync(mapFlawedRoute);
+        await ShouldViolateAsync(rule, shop, hasFaults);
+    }
+
+    private async Task ShouldViolateAsync(Rule rule, TestShop shop, bool hasFaults)
+    {
         for (var seed = 1; seed <= DefaultCount; seed++)
         {
             var history = new History(shop, seed, hasFaults);

@@ -1,3 +1,4 @@
+using System.Net;
 using Payments.Simulation;
 
 namespace RedisLocking.ExactlyOnce.Tests.Payments.Histories;
@@ -8,8 +9,14 @@ internal sealed record Purchase(int Number, Guid OrderId, Customer Customer, dec
     /// <summary>Gets or sets the number of payment requests that were paused for long enough to cause a late charge.</summary>
     public int LongPauses { get; set; }
 
-    /// <summary>Gets or sets a value indicating whether a response has reported the order as paid or expired.</summary>
-    public bool IsClosed { get; set; }
+    public bool HasPaymentRequest { get; set; }
+
+    /// <summary>Gets or sets the response that has reported the order as paid or expired, if any.</summary>
+    public HttpStatusCode? FinalResponse { get; set; }
+
+    public bool IsClosed => FinalResponse is not null;
+
+    public bool IsFree => Price == 0;
 
     public override string ToString() => $"order {Number}";
 }

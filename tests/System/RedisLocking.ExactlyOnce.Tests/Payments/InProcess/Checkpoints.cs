@@ -23,6 +23,8 @@ internal sealed class ProviderCheckpoints(IPaymentProvider provider) : IPaymentP
 
     public Task<Charge?> FindChargeAsync(Guid attemptId) => CallAsync(() => provider.FindChargeAsync(attemptId));
 
+    public Task<Charge> CancelAsync(string chargeId) => CallAsync(() => provider.CancelAsync(chargeId));
+
     public async Task RefundAsync(string chargeId)
     {
         await Operation.VisitAsync(Checkpoint.BeforeProviderCall);

@@ -34,7 +34,7 @@ internal sealed class TestShop : IAsyncDisposable
         builder.Services.AddProblemDetails();
         builder.Services.AddSingleton<ILoggerFactory>(Log);
         builder.Services.AddSingleton<TimeProvider>(Clock);
-        builder.Services.AddScoped<IPaymentProvider>(_ => new ProviderCheckpoints(Provider));
+        builder.Services.AddScoped<IPaymentProvider>(_ => new ProviderCheckpoints(CreateAdapter(Provider)));
         builder.Services.AddDbContext<OrdersDb>(options => options.UseSqlite($"Data Source={_folder.FullName}/orders.db").AddInterceptors(checkpoints));
 
         _app = builder.Build();
@@ -50,6 +50,9 @@ internal sealed class TestShop : IAsyncDisposable
     public TestLocks Locks { get; } = new();
 
     public SimulatedProvider Provider { get; set; }
+
+    /// <summary>Gets or sets the function that creates the shop's implementation of <see cref="IPaymentProvider"/>.</summary>
+    public Func<SimulatedProvider, IPaymentProvider> CreateAdapter { get; set; } = provider => provider;
 
     public TestServer Server => _app.GetTestServer();
 
@@ -86,15 +89,15 @@ internal sealed class TestShop : IAsyncDisposable
         return await work(scope.ServiceProvider.GetRequiredService<OrdersDb>());
     }
 
-    public Task<Product> AddProductAsync(int stock) => UseDbAsync(async db =>
+    public Task<Product> AddProductAsync(int stock, decimal price = 10) => UseDbAsync(async db =>
     {
-        var product = new Product { Price = 10, Stock = stock };
+        var product = new Product { Price = price, Stock = stock };
         db.Add(product);
         await db.SaveChangesAsync();
         return product;
     });
 
-    public async Task<HttpStatusCode> DeliverAsync(WebhookEvent webhook)
+    public async Task<HttpStatusCode> DeliverAsync(ProviderEvent webhook)
     {
         using var content = Provider.CreateSignedContent(webhook);
         using var response = await Http.PostAsync("webhook", content);
