@@ -11,6 +11,7 @@ internal static class HangfireServers
         {
             Activator = new SingleJobActivator(job),
             WorkerCount = 1,
+            ShutdownTimeout = TestTimeouts.LongOperation,
             SchedulePollingInterval = TimeSpan.FromMilliseconds(200),
             CancellationCheckInterval = TimeSpan.FromSeconds(1),
         };

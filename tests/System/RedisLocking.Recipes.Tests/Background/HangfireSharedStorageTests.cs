@@ -31,6 +31,25 @@ public sealed class HangfireSharedStorageTests(RedisServerFixture redis) : Recip
         (await GetBalanceAsync()).ShouldBe(10);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Hangfire_job_completes_after_all_servers_are_replaced_as_it_does_without_the_library(bool usesLibrary)
+    {
+        UsesLibrary = usesLibrary;
+        using var run = await PauseImportAsync();
+
+        foreach (var server in new[] { run.Other, run.Server })
+        {
+            server.SendStop();
+            await server.WaitForShutdownAsync(CancellationToken.None);
+        }
+
+        using var replacement = await StartServerAsync(run.Storage, new WriteFaults());
+        await run.Storage.WaitForSuccessesAsync(1);
+        (await GetBalanceAsync()).ShouldBe(10);
+    }
+
     [Fact]
     public async Task Hangfire_job_waits_only_for_a_job_of_the_same_tenant()
     {
@@ -91,17 +110,17 @@ public sealed class HangfireSharedStorageTests(RedisServerFixture redis) : Recip
         var storage = new InMemoryStorage();
         var faults = new WriteFaults();
         var save = faults.PauseNext();
-        var server = await StartServerAsync();
+        var server = await StartServerAsync(storage, faults);
         var jobId = Enqueue(storage, tenantId: 1);
         await save.WaitUntilReachedAsync();
-        return new PausedImport(storage, jobId, save, server, await StartServerAsync());
+        return new PausedImport(storage, jobId, save, server, await StartServerAsync(storage, faults));
+    }
 
-        async Task<BackgroundJobServer> StartServerAsync()
-        {
-            var app = await StartAsync();
-            var importer = new Importer(app.Services.GetRequiredService<IDbContextFactory<ShopDb>>(), faults);
-            return HangfireServers.Start(storage, UsesLibrary ? new ImportJob(Locks, importer) : importer);
-        }
+    private async Task<BackgroundJobServer> StartServerAsync(JobStorage storage, WriteFaults faults)
+    {
+        var app = await StartAsync();
+        var importer = new Importer(app.Services.GetRequiredService<IDbContextFactory<ShopDb>>(), faults);
+        return HangfireServers.Start(storage, UsesLibrary ? new ImportJob(Locks, importer) : importer);
     }
 
     #region shared-storage-job

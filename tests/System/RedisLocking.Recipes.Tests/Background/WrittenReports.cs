@@ -12,7 +12,9 @@ public sealed class WrittenReports
 
     public WriteFaults Faults { get; } = new();
 
-    public Task WriteAsync(JobRun run, CancellationToken cancellationToken) => Faults.RunAsync(() => RecordAsync(run.Occurrence), cancellationToken);
+    public Task WriteAsync(JobRun run, CancellationToken cancellationToken) => WriteAsync(run.Occurrence, cancellationToken);
+
+    public Task WriteAsync(DateTimeOffset occurrence, CancellationToken cancellationToken) => Faults.RunAsync(() => RecordAsync(occurrence), cancellationToken);
 
     private Task RecordAsync(DateTimeOffset occurrence)
     {

@@ -1,0 +1,125 @@
+using System.Collections.Specialized;
+using Hangfire;
+using Hangfire.InMemory;
+using Microsoft.Extensions.Hosting;
+using Quartz;
+using Quartz.Impl;
+
+namespace RedisLocking.Recipes.Tests.Background;
+
+/// <summary>Replaces all application instances while a documented job runs. Each scheduler has separate storage, which is lost with its instance.</summary>
+public sealed class SchedulerDeploymentTests(RedisServerFixture redis) : RecipeTest(redis)
+{
+    private static readonly DateTimeOffset Due = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
+
+    public static MatrixTheoryData<bool, bool> Deployments => new([true, false], [true, false]);
+
+    [Theory]
+    [MemberData(nameof(Deployments))]
+    public Task Quartz_run_survives_a_deployment_with_and_without_the_library(bool usesLibrary, bool firstRunFails) =>
+        DeployAsync<QuartzService>(usesLibrary, firstRunFails);
+
+    [Theory]
+    [MemberData(nameof(Deployments))]
+    public Task Hangfire_run_survives_a_deployment_with_and_without_the_library(bool usesLibrary, bool firstRunFails) =>
+        DeployAsync<HangfireService>(usesLibrary, firstRunFails);
+
+    private async Task DeployAsync<TScheduler>(bool usesLibrary, bool firstRunFails)
+        where TScheduler : SchedulerService
+    {
+        UsesLibrary = usesLibrary;
+        var reports = new WrittenReports();
+        var firstWrite = reports.Faults.PauseNext();
+        var first = await StartAsync(configure: AddScheduler);
+        await firstWrite.WaitUntilReachedAsync();
+        var secondWrite = reports.Faults.PauseNext();
+        var second = await StartAsync(configure: AddScheduler);
+        await (usesLibrary ? WaitForWaiterAsync("nightly-report") : secondWrite.WaitUntilReachedAsync());
+
+        List<Task> shutdowns = [];
+        foreach (var instance in new[] { first, second })
+        {
+            shutdowns.Add(Task.Run(() => instance.StopAsync()));
+            await instance.Services.GetServices<IHostedService>().OfType<TScheduler>().Single().Stopping.WithTestTimeout();
+            await StartAsync(); // A new instance has no trigger for the occurrence.
+        }
+
+        if (firstRunFails)
+            firstWrite.Fail();
+        else
+            await firstWrite.ResumeAsync();
+        if (firstRunFails || !usesLibrary)
+            await secondWrite.ResumeAsync();
+        await Task.WhenAll(shutdowns).WithTestTimeout();
+
+        reports.Occurrences.Count.ShouldBe(usesLibrary || firstRunFails ? 1 : 2);
+        if (usesLibrary)
+            (await Locks.Job("nightly-report").GetStatusAsync()).LastCompleted.ShouldBe(Due);
+
+        void AddScheduler(WebApplicationBuilder builder)
+        {
+            builder.Services.AddSingleton(reports).Configure<HostOptions>(host => host.ShutdownTimeout = TestTimeouts.LongOperation);
+
+            // The first service stops last, so the run continues after the library's services have stopped.
+            builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService, TScheduler>());
+        }
+    }
+
+    /// <summary>Writes the report without the library.</summary>
+    public sealed class PlainReport(WrittenReports reports) : IJob
+    {
+        public Task Execute(IJobExecutionContext context) => reports.WriteAsync(Due, context.CancellationToken);
+
+        public Task RunAsync() => reports.WriteAsync(Due, CancellationToken.None);
+    }
+
+    /// <summary>Triggers one occurrence, and waits for its job at shutdown, as the hosting packages of the schedulers do.</summary>
+    private abstract class SchedulerService : BackgroundService
+    {
+        private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task Stopping => _stopping.Task;
+
+        public override Task StopAsync(CancellationToken cancellationToken)
+        {
+            _stopping.TrySetResult();
+            return base.StopAsync(cancellationToken);
+        }
+    }
+
+    private sealed class QuartzService(WrittenReports reports, ILockProvider? locks = null) : SchedulerService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString() };
+            var scheduler = await new StdSchedulerFactory(settings).GetScheduler(stoppingToken);
+            IJob job = locks is null ? new PlainReport(reports) : new QuartzTests.NightlyReport(locks, reports);
+            scheduler.JobFactory = new RecordingJobFactory(job);
+            var trigger = TriggerBuilder.Create().StartAt(Due).WithSimpleSchedule(once => once.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
+            await scheduler.ScheduleJob(JobBuilder.Create(job.GetType()).Build(), trigger, stoppingToken);
+            await scheduler.Start(stoppingToken);
+
+            await Stopping;
+            await scheduler.Shutdown(waitForJobsToComplete: true, CancellationToken.None);
+        }
+    }
+
+    private sealed class HangfireService(WrittenReports reports, ILockProvider? locks = null) : SchedulerService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            using var storage = new InMemoryStorage();
+            using var connection = storage.GetConnection();
+            var client = new BackgroundJobClient(storage);
+            var jobId = locks is null
+                ? client.Enqueue<PlainReport>(job => job.RunAsync())
+                : client.Enqueue<HangfireTests.NightlyReport>(job => job.RunAsync(null!));
+            connection.SetJobParameter(jobId, "Time", $"{Due.ToUnixTimeSeconds()}");
+            using var server = HangfireServers.Start(storage, locks is null ? new PlainReport(reports) : new HangfireTests.NightlyReport(locks, reports));
+
+            await Stopping;
+            server.SendStop();
+            await server.WaitForShutdownAsync(CancellationToken.None);
+        }
+    }
+}
