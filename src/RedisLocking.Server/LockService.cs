@@ -45,8 +45,7 @@ internal static class LockService
     /// <param name="overrideServices">A callback with which tests replace services.</param>
     public static WebApplication Create(string[] args, Action<IServiceCollection>? overrideServices = null)
     {
-        // The content files are in the assembly's directory, regardless of the working directory.
-        var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+        var builder = CreateBuilder(args);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -68,6 +67,20 @@ internal static class LockService
         MapEndpoints(app);
         LogSettings(app, unknownNames, warnings);
         return app;
+    }
+
+    private static WebApplicationBuilder CreateBuilder(string[] args)
+    {
+        try
+        {
+            // The content files are in the assembly's directory, regardless of the working directory.
+            return WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+        }
+        catch (InvalidDataException malformedFile)
+        {
+            // The outer message identifies the settings file, and the innermost one describes the error.
+            throw ServiceSettings.CreateException([$"{malformedFile.Message} {malformedFile.GetBaseException().Message}"]);
+        }
     }
 
     private static void AddServices(IServiceCollection services)
