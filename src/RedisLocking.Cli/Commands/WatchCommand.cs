@@ -61,5 +61,5 @@ internal sealed class WatchCommand
 
     // LockName escapes control characters, so that a tab or a line break in a name doesn't split the line.
     private static string FormatEvent(EventView lockEvent) =>
-        string.Join('\t', lockEvent.At.ToString("O"), lockEvent.Type, new LockName(lockEvent.Name), lockEvent.Owner);
+        string.Join('\t', lockEvent.At.ToString("O"), lockEvent.Type, new LockName(lockEvent.Name), TerminalText.Escape(lockEvent.Owner ?? ""));
 }

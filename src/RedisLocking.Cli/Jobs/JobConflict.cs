@@ -1,3 +1,4 @@
+using RedisLocking.Cli.Output;
 using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
@@ -44,6 +45,6 @@ internal sealed record JobConflict(string Message, bool IsOtherJob)
     private static string Describe(JobScheduler scheduler)
     {
         var name = JobSchedulers.GetDisplayName(scheduler);
-        return scheduler.Schedule is null ? name : $"{name} at {scheduler.Schedule}";
+        return TerminalText.Escape(scheduler.Schedule is null ? name : $"{name} at {scheduler.Schedule}");
     }
 }

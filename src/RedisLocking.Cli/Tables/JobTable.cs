@@ -1,5 +1,6 @@
 using System.Globalization;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
 using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
@@ -35,12 +36,11 @@ internal static class JobTable
         Schedule = job is { Schedule: not null, Overdue: null } ? $"{job.Schedule}, not checked" : job.Schedule,
     });
 
-    // LockName escapes control characters. A schedule or an owner label can't contain any.
     private static string[] GetCells(JobView job) =>
     [
         new LockName(job.Name).ToString(),
         job.State,
-        job.Schedule ?? "",
+        TerminalText.Escape(job.Schedule ?? ""),
         FormatTime(job.LastStarted),
         job.Attempts.ToString(CultureInfo.InvariantCulture),
         FormatTime(job.LastSuccess),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Tables;
@@ -44,13 +45,14 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
     public static string FormatHolder(string? owner, string? machine, int? processId)
     {
         var process = machine is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{machine}/{processId}");
-        return (owner, process) switch
+        var holder = (owner, process) switch
         {
             (null, "") => "somebody with a handle", // Programs can match this value in piped output.
             (null, _) => process,
             (_, "") => owner,
             _ => $"{owner} ({process})",
         };
+        return TerminalText.Escape(holder);
     }
 
     private static string FormatExpiration(HolderView holder) =>

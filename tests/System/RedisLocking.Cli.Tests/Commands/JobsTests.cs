@@ -62,4 +62,21 @@ public sealed class JobsTests
         JsonDocument.Parse(json.Output).RootElement.EnumerateArray().Select(job => job.GetProperty("overdue").GetRawText()).ShouldBe(["true", "false", "null"]);
         json.Error.ShouldBeEmpty();
     }
+
+    [Fact]
+    public async Task Line_separators_and_direction_marks_are_escaped_in_schedules_and_owners()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = Connect(redis);
+        await locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "daily\u202E\u2028" } }).RecordSchedulerAsync(Monday);
+        await using var lease = await locks.Mutex("report", new LeaseOptions { Owner = "a\u202E\u2028b" }).AcquireAsync(TimeSpan.Zero);
+
+        var listed = await Redislock.RunAsync(redis, "jobs");
+
+        listed.Output.ShouldContain(@"daily\u202E\u2028");
+        listed.Output.ShouldContain(@"a\u202E\u2028b");
+    }
+
+    private static RedisLockProvider Connect(RedisServer redis) =>
+        new(new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
 }
