@@ -16,7 +16,7 @@ internal static class OverdueJobs
     public static bool? IsOverdue(JobInfo job)
     {
         var status = job.Status;
-        var schedule = ParseSchedule(job.Schedule);
+        var schedule = ParseSchedule(status.Scheduler?.Schedule ?? job.Schedule);
 
         // A scheduler is allowed to skip the occurrences that were due during a run, or before its schedule applied.
         var handledUntil = new[] { status.LastStarted, status.LastSuccess, status.ScheduledSince }.Max();
