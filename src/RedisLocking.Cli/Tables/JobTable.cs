@@ -1,6 +1,7 @@
 using System.Globalization;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
+using RedisLocking.Core.Locks.Jobs;
 using Spectre.Console;
 
 namespace RedisLocking.Cli.Tables;
@@ -26,9 +27,12 @@ internal static class JobTable
 
     /// <summary>Returns a line for each overdue job.</summary>
     public static IEnumerable<string> Summarize(IReadOnlyList<JobView> jobs) =>
-        jobs.Where(job => job.Overdue is true).Select(job => $"job '{new LockName(job.Name)}' is overdue: an occurrence was not started.");
+        jobs.Where(job => job.Overdue is true).Select(job => $"job '{new LockName(job.Name)}' is overdue: {GetOverdueReason(job)}.");
 
     public static string FormatTime(DateTimeOffset? time) => time?.ToString("u", CultureInfo.InvariantCulture) ?? "";
+
+    private static string GetOverdueReason(JobView job) =>
+        job.State == JobStates.Retrying ? "its next attempt was not started" : "an occurrence was not started";
 
     private static string[] GetTerminalCells(JobView job) => GetCells(job with
     {

@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Determines from a job's record whether its schedule had an occurrence that nothing started. It uses only the store's time.</summary>
+/// <summary>Determines from a job's record whether it had an occurrence that nothing started or retried. It uses only the store's time.</summary>
 internal static class OverdueJobs
 {
     /// <summary>The grace time for a job that <c>AddCronJob</c> hosts. It allows for a restart of all instances.</summary>
@@ -29,24 +29,29 @@ internal static class OverdueJobs
 
         // Only AddCronJob records its schedule in advance.
         if (status.Scheduler?.Schedule is null)
-            return HasMissedExternalStart(schedule, from, status.Now);
-        if (status.Now - schedule.GetNext(from) < HostedGraceTime)
-            return false;
+            return HasMissedExternalRetry(job, schedule, from) || HasMissedExternalStart(schedule, from, status.Now);
 
-        // That record remains if the job moves to another scheduler, so the new scheduler must have missed an occurrence too.
-        if (FindSuccessorSchedule(status, status.Scheduler) is not { } successor)
-            return true;
-        return ParseSchedule(successor) is { } other ? HasMissedExternalStart(other, from, status.Now) : null;
+        var hasMissedHostedStart = status.Now - schedule.GetNext(from) >= HostedGraceTime;
+        if (SuccessorSchedule.Find(status) is not { } successorText)
+            return hasMissedHostedStart;
+        if (ParseSchedule(successorText) is not { } successor)
+            return hasMissedHostedStart ? null : false;
+
+        // The record doesn't show whether the job has moved back to AddCronJob, so both schedulers must have missed an occurrence.
+        var hasMissedBothStarts = hasMissedHostedStart && HasMissedExternalStart(successor, from, status.Now);
+        return hasMissedBothStarts || HasMissedExternalRetry(job, successor, from);
     }
 
-    /// <summary>Returns the schedule of the last run if another scheduler started it after the recorded schedule took effect, or else null.</summary>
-    private static string? FindSuccessorSchedule(JobStatus status, JobScheduler recorded)
+    /// <summary>Determines whether a failed job has waited too long for another attempt. A crontab makes only one attempt on each host.</summary>
+    private static bool HasMissedExternalRetry(JobInfo job, CronSchedule schedule, DateTimeOffset from)
     {
-        if (status.StartedBy is not { } starter || status.LastStarted <= status.ScheduledSince)
-            return null;
+        if (job.State != JobState.Retrying)
+            return false;
+        if (job.Status.Now - from >= ExternalGraceTime)
+            return true;
 
-        var isSameScheduler = starter.Application == recorded.Application && starter.Environment == recorded.Environment;
-        return isSameScheduler ? null : starter.Schedule;
+        // The latest failure of a frequent job is always recent, so also check the previous occurrences since its last success.
+        return job.Status.LastSuccess is { } lastSuccess && HasMissedExternalStart(schedule, lastSuccess, job.Status.Now);
     }
 
     private static CronSchedule? ParseSchedule(string? text) => text is null ? null : CronSchedule.TryParseText(text);

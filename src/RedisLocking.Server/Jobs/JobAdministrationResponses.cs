@@ -18,7 +18,7 @@ internal sealed record JobPageResponse(IReadOnlyList<JobSummary> Jobs, string? N
 /// <param name="Attempts">The number of attempts for that occurrence, including one that is running.</param>
 /// <param name="LastSuccess">The time when an occurrence was last completed. Null if none was.</param>
 /// <param name="Holder">The holder of the job's mutex. Null if it's free.</param>
-/// <param name="Overdue">Whether the schedule had an occurrence that nothing started within the grace time. Null if that can't be determined.</param>
+/// <param name="Overdue">Whether an occurrence wasn't started or retried within the grace time. Null if that can't be determined.</param>
 internal sealed record JobSummary(
     string Name,
     [property: AllowedValues(JobStates.Abandoned, JobStates.Unknown, JobStates.Retrying, JobStates.Running, JobStates.Succeeded, JobStates.NotStarted)]

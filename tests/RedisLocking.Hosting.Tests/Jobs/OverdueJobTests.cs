@@ -54,6 +54,36 @@ public sealed class OverdueJobTests
         OverdueJobs.IsOverdue(job with { Status = status }).ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData(-1, "@daily (UTC)")]
+    [InlineData(1, Hourly)]
+    public void Job_that_moved_between_schedulers_shows_the_newer_schedule(int hostedDaysAfterLastRun, string expected)
+    {
+        var job = CreateJob("@daily (UTC)", Midnight, minutesLater: 2 * 24 * 60);
+        var status = job.Status with { Scheduler = new("Host") { Schedule = Hourly }, ScheduledSince = Midnight.AddDays(hostedDaysAfterLastRun) };
+
+        (job with { Status = status }).Schedule.ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData(null, 24, false), InlineData(null, 25, true)]
+    [InlineData("Previous", 24, false), InlineData("Previous", 25, true)] // The job has moved to a crontab.
+    [InlineData("Shop", 25, false)] // A deployment has interrupted a long run of AddCronJob.
+    public void Only_an_external_job_is_overdue_for_a_missing_retry(string? host, int minutesLater, bool expected)
+    {
+        var job = CreateFailedJob(Hourly, minutesLater, lastSuccess: null);
+        if (host is not null)
+            job = job with { Status = job.Status with { Scheduler = new(host) { Schedule = Hourly }, ScheduledSince = Midnight.AddDays(-30) } };
+
+        OverdueJobs.IsOverdue(job).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData(25, false)]
+    [InlineData(30, true)]
+    public void Frequent_crontab_job_is_overdue_after_25_minutes_of_failures(int minutesSinceSuccess, bool expected) =>
+        OverdueJobs.IsOverdue(CreateFailedJob("*/5 * * * * (UTC)", minutesLater: 0, Midnight.AddMinutes(-minutesSinceSuccess))).ShouldBe(expected);
+
     [Fact]
     public async Task Paused_job_is_overdue_but_a_job_in_its_minimum_hold_is_not()
     {
@@ -69,6 +99,12 @@ public sealed class OverdueJobTests
             var mutex = await locks.Administration.FindAsync("report");
             return OverdueJobs.IsOverdue(CreateJob(Hourly, Midnight, minutesLater: 120) with { Holder = mutex!.Holders[0] });
         }
+    }
+
+    private static JobInfo CreateFailedJob(string schedule, int minutesLater, DateTimeOffset? lastSuccess)
+    {
+        var job = CreateJob(schedule, Midnight, minutesLater);
+        return job with { State = JobState.Retrying, Status = job.Status with { LastCompleted = lastSuccess, LastSuccess = lastSuccess } };
     }
 
     private static JobInfo CreateJob(string? schedule, DateTimeOffset lastRun, int minutesLater)

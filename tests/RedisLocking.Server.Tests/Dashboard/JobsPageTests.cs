@@ -84,6 +84,24 @@ public sealed class JobsPageTests(DashboardBrowser browser)
     }
 
     [Fact]
+    public async Task Crontab_job_whose_retry_never_starts_is_overdue_and_can_be_retried()
+    {
+        await using var locks = new InMemoryLockProvider(timeProvider: new ManualTime(FailedJob.Occurrence.AddHours(6)));
+        await using var service = await DashboardService.StartAnonymousAsync(locks.Administration);
+        var job = locks.Job("backup", new() { Scheduler = new("backup.sh") { Schedule = "0 2 * * * (UTC)" } });
+        await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(FailedJob.Occurrence, (_, _) => throw new IOException("The disk is full.")));
+
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("0 abandoned, 1 overdue.");
+            await page.Button("Retry backup").ClickAsync();
+            await Expect(page.Page.Locator("main .result")).ToContainTextAsync("A retry of backup was requested.");
+        }, "#/jobs");
+
+        (await job.GetStatusAsync()).IsRetryRequested.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Jobs_page_escapes_markup_fits_a_phone_screen_and_offers_no_retry_to_a_reader()
     {
         const string markup = "<img src=x>";

@@ -40,7 +40,8 @@ export function openJobs(route, { isAdministrator, refresh }) {
   }
 
   function createActions(job) {
-    const isRetryable = job.state === "abandoned" || job.state === "unknown";
+    const hasMissedRetry = job.state === "retrying" && job.overdue;
+    const isRetryable = job.state === "abandoned" || job.state === "unknown" || hasMissedRetry;
     if (!isAdministrator || !isRetryable) return [];
     const button = make("button", { type: "button", className: "small", textContent: "Retry", "aria-label": `Retry ${plainName(job.name)}` });
 
@@ -90,7 +91,7 @@ function summarize(jobs, completedAt) {
   if (jobs.length > maxRows) sentences.push(`The first ${number(maxRows)} are shown.`);
   sentences.push(completedAt === null ? "The list is incomplete, because Redis is still being scanned." : `Read at ${time(completedAt)}.`);
   sentences.push("Times are in your time zone.");
-  if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started.");
+  if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started or retried.");
   if (jobs.some(job => job.state === "unknown")) {
     sentences.push("An unknown state means that the occurrence is incomplete, and an older version didn't record its attempt limit.");
   }
