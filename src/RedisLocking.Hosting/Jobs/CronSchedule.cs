@@ -52,7 +52,7 @@ internal sealed class CronSchedule
     {
         try
         {
-            return text.Split(" (", 2) is [var expression, [.. var zone, ')']] ? new(expression, zone) : null;
+            return text.Split(" (", 2) is [var expression, [.. var zone, ')']] ? new(expression, GetLocalZoneId(zone)) : null;
         }
         catch (FormatException)
         {
@@ -191,6 +191,10 @@ internal sealed class CronSchedule
         weekdayField.Split(',')
             .Select(static item => item.Split('#', '/')[0])
             .Any(static days => days.Any(char.IsDigit));
+
+    // The machine that recorded a schedule might support Windows IDs although this one doesn't.
+    private static string GetLocalZoneId(string recordedId) =>
+        TimeZoneInfo.TryFindSystemTimeZoneById(recordedId, out _) ? recordedId : WindowsTimeZones.IanaIds.GetValueOrDefault(recordedId, recordedId);
 
     private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
         ? zone

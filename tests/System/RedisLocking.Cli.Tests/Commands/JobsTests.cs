@@ -64,6 +64,19 @@ public sealed class JobsTests
     }
 
     [Fact]
+    public async Task Job_with_a_Windows_time_zone_is_overdue_if_its_retry_never_starts()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = Connect(redis);
+        var job = locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "0 3 * * * (W. Europe Standard Time)" } });
+        await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, (_, _) => throw new IOException("The disk is full.")));
+
+        var listed = await Redislock.RunAsync(redis, "jobs");
+
+        listed.Error.ShouldBe("redislock: job 'report' is overdue: its next attempt was not started.\n");
+    }
+
+    [Fact]
     public async Task Line_separators_and_direction_marks_are_escaped_in_schedules_and_owners()
     {
         await using var redis = await RedisServer.StartAsync();
