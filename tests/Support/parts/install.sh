@@ -9,7 +9,7 @@
 
 debian_packages() {
   case $1 in
-    redis-server | postgresql | pgbouncer | npm | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
+    redis-server | postgresql | pgbouncer | npm | curl | busybox | openssl | python3 | shellcheck | git | jq | spin) echo "$1" ;;
     containerd | runc | iptables | conntrack) echo "$1" ;;
     wine64) echo wine64 wine ;;
     bwrap) echo bubblewrap ;;

@@ -27,7 +27,7 @@ needs_of() {
     servers) echo dotnet "${ci_servers[@]}" ;;
     conda:?*=?*) echo dotnet "$1" ;;
     docker:?*) echo dotnet docker ;;
-    native) echo dotnet redis-server script c-compiler ;;
+    native) echo dotnet redis-server script jq c-compiler ;;
     sdk-only) echo dotnet bwrap ;;
     net11) echo dotnet redis-server python3 net11-runtime ;;
     wine) echo dotnet redis-server python3 wine64 windows-runtime ;;
@@ -58,7 +58,7 @@ needs_of_project() {
   case $1 in
     AspNetCore.Tests) echo chromium nginx ;;
     Chart.Tests) echo node npm curl busybox chart-tools ;;
-    Cli.Tests) echo script ;;
+    Cli.Tests) echo script jq ;;
     EntityFrameworkCore.Tests) echo postgresql pgbouncer mariadb ;;
     ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
     Repository.Tests) echo git luacheck curl powershell ;;
