@@ -34,12 +34,14 @@ internal sealed class Scenario
         LosesPermits = seed % 100 == 30;
         DerivesBudget = seed % 100 == 40;
         HasOverloads = seed % 20 == 3;
+        QueuesDuringHoldOff = seed % 50 == 20;
 
         // Choose the workload and the features that it uses.
         Load = ChooseLoad();
         var upgrades = Load == Load.Upgrading;
         var needsMultiplePermits = PassesPermits || LosesPermits;
-        IsQuorum = !upgrades && !StallsHandoffs && !FillsMemory && !needsMultiplePermits && !DerivesBudget && dice.Chance(0.12);
+        var needsSingleServer = upgrades || StallsHandoffs || FillsMemory || needsMultiplePermits || DerivesBudget || QueuesDuringHoldOff;
+        IsQuorum = !needsSingleServer && dice.Chance(0.12);
         Permits = ChoosePermits();
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasModeChanges = upgrades || (HasReaders && dice.Chance(0.5));
@@ -52,9 +54,9 @@ internal sealed class Scenario
         Ttl = ChooseTtl();
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
         MinHold = ChooseMinHold();
-        HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
+        HoldOff = IsQuorum || QueuesDuringHoldOff || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasModeChanges ? 0.6 : 0.25);
-        OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
+        OperationDeadline = TimeSpan.FromMilliseconds(QueuesDuringHoldOff ? 200 : dice.OneOf(200, 2000));
         LocalPassBudget = ChooseLocalPassBudget(secondDice);
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
 
@@ -99,6 +101,11 @@ internal sealed class Scenario
     public bool HasOverloads { get; }
 
     public bool HasOnlyOverloads { get; }
+
+    /// <summary>
+    /// Gets a value indicating whether failovers start hold-offs that are much longer than a call, so that queued waiters time out while their lock is free.
+    /// </summary>
+    public bool QueuesDuringHoldOff { get; }
 
     public bool IsQuorum { get; }
 
@@ -201,7 +208,7 @@ internal sealed class Scenario
     {
         if (StallsHandoffs)
             return Load.Patient;
-        if (FillsMemory)
+        if (FillsMemory || QueuesDuringHoldOff)
             return Load.Few;
         if (LosesPermits || DerivesBudget)
             return Load.Saturated;
@@ -237,6 +244,7 @@ internal sealed class Scenario
     {
         Load.Patient or Load.Upgrading => 30_000,
         Load.Herd => 300,
+        _ when QueuesDuringHoldOff => 3000,
         _ => _dice.OneOf(300, 3000, 30_000),
     });
 
@@ -271,6 +279,7 @@ internal sealed class Scenario
         _ when DerivesBudget => secondDice.OneOf<Fault[]>([], [Fault.Late], [Fault.Pause], [Fault.Flush], [Fault.Failover, Fault.Late]),
         Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
         _ when PassesPermits => [Fault.Late],
+        _ when QueuesDuringHoldOff => [Fault.Failover],
         _ when FillsMemory => [Fault.FullMemory],
         Load.Herd or Load.Impatient => [],
         Load.Upgrading => [Fault.LateMessage],
