@@ -119,6 +119,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// </summary>
     public bool IsHeld => Volatile.Read(ref _state) == StateHeld;
 
+    /// <summary>Gets a value indicating whether the holder has released or replaced the lease, and no loss before that is known.</summary>
+    public bool WasReleasedIntact => !IsHeld && !IsLostOrClosed && !WasLostBeforeRelease;
+
     /// <summary>Gets a value indicating whether a detached lease has replaced this lease.</summary>
     public bool WasDetached => Volatile.Read(ref _state) == StateDetached;
 

@@ -298,7 +298,7 @@ internal sealed class ContextState
                 {
                     work.HasUsedFence = true;
                     work.Logger ??= FencingLog.CreateLogger(Context);
-                    Fence.CapturePriorChanges(work, changedEntity);
+                    Fence.CapturePriorChanges(work, hasWorkStarted: true, changedEntity);
                 }
             }
         }

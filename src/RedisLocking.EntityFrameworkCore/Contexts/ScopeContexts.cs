@@ -112,7 +112,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         {
             state.Fence!.WatchOldEntities(request);
             if (request is RunningLease call)
-                state.Fence.CapturePriorChanges(call, changedEntity: null);
+                state.Fence.CapturePriorChanges(call, hasWorkStarted: false, changedEntity: null);
             if (state.LatestTransaction is { IsOpen: true })
                 state.OnRequestStarted(request);
             else

@@ -18,8 +18,8 @@ public static class LeaseFenceExtensions
     /// <param name="lease">The lease of a mutex, a write lock, a job, a leadership, or multiple locks. Read locks and permits aren't fenced.</param>
     /// <param name="work">Loads, changes and commits the data. Each commit is checked separately.</param>
     /// <param name="scope">
-    /// The service scope of the work's contexts. It's needed only for <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>, or if a transaction
-    /// begins before the call.
+    /// The service scope of the work's contexts. It's needed for <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>, if a transaction
+    /// begins before the call, or to distinguish the work's changes from unsaved changes that precede it.
     /// </param>
     /// <exception cref="LockLostException">The lease was lost or released before the call, or the database rejected its fencing token.</exception>
     public static Task RunWithFenceAsync(this ILockLease lease, Func<Task> work, IServiceProvider? scope = null)

@@ -61,7 +61,8 @@ internal sealed partial class ContextFence
     }
 
     /// <inheritdoc cref="LockedEntityTracker.CapturePriorChanges"/>
-    public void CapturePriorChanges(RunningLease call, object? changedEntity) => _entityTracker.CapturePriorChanges(call, changedEntity);
+    public void CapturePriorChanges(RunningLease call, bool hasWorkStarted, object? changedEntity) =>
+        _entityTracker.CapturePriorChanges(call, hasWorkStarted, changedEntity);
 
     /// <inheritdoc cref="OldEntityTracker.Watch"/>
     public void WatchOldEntities(RunningRequest request) => _entityTracker.OldEntities.Watch(request);

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Update;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -17,14 +18,14 @@ internal static class EntryReader
     public static HashSet<object> FindEntities(Func<IEnumerable<IUpdateEntry>> getEntries) =>
         new(ReadOrEmpty(() => getEntries().Select(GetEntity)), ReferenceEqualityComparer.Instance);
 
-    public static bool HasChanges(IUpdateEntry entry)
-    {
-        if (entry.EntityState != EntityState.Unchanged)
-            return true;
+    public static bool HasChanges(IUpdateEntry entry) =>
+        entry.EntityState != EntityState.Unchanged || entry.EntityType.GetFlattenedProperties().Any(property => DiffersFromSnapshot(entry, property));
 
-        var needsComparison = entry.EntityType.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
-        return needsComparison && entry.EntityType.GetFlattenedProperties()
-            .Any(property => !property.GetValueComparer().Equals(entry.GetCurrentValue(property), entry.GetOriginalValue(property)));
+    /// <summary>Returns whether change detection would mark the property as modified.</summary>
+    public static bool DiffersFromSnapshot(IUpdateEntry entry, IProperty property)
+    {
+        var hasSnapshot = entry.EntityType.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
+        return hasSnapshot && !property.GetValueComparer().Equals(entry.GetCurrentValue(property), entry.GetOriginalValue(property));
     }
 
     public static List<T> ReadOrEmpty<T>(Func<IEnumerable<T>> read)

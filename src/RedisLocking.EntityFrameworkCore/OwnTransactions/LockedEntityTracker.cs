@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -14,7 +15,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed class LockedEntityTracker(DbContext context)
 {
     // Immutable, because a request can complete while another thread uses the context.
-    private ImmutableList<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
+    private ImmutableList<UnsavedChanges> _unsaved = [];
     private CompletedRequest? _watchedRequest;
 
     // The keys are weak, because the context isn't notified when a call completes without having used it.
@@ -22,7 +23,7 @@ internal sealed class LockedEntityTracker(DbContext context)
 
     public OldEntityTracker OldEntities { get; } = new(context);
 
-    public bool HasUnsaved => _unsaved.Count > 0;
+    public bool HasUnsaved => _unsaved.Exists(static changes => changes.IsFenced);
 
     /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
     public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
@@ -42,7 +43,7 @@ internal sealed class LockedEntityTracker(DbContext context)
 
         // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
-        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.Entities.Overlaps(unsaved)));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
     }
 
     public void Clear()
@@ -58,10 +59,10 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// if it has the context's scope, and otherwise when it first uses the context.
     /// </summary>
     /// <remarks>An endpoint or a message doesn't need this, because it holds its lock until all changes of its scope are saved.</remarks>
-    public void CapturePriorChanges(RunningLease call, object? changedEntity)
+    public void CapturePriorChanges(RunningLease call, bool hasWorkStarted, object? changedEntity)
     {
         var priorChanges = LazyInitializer.EnsureInitialized(ref _priorChanges, static () => []);
-        priorChanges.GetOrAdd(call, _ => new PriorChanges(context, changedEntity));
+        priorChanges.GetOrAdd(call, _ => new PriorChanges(context, changedEntity) { IsUncertain = hasWorkStarted });
     }
 
     /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
@@ -71,22 +72,28 @@ internal sealed class LockedEntityTracker(DbContext context)
         OldEntities.OnCommand(source);
 
         // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
-        // that the enclosing requests already held.
-        if (_watchedRequest is { } watched && !locks.All(watched.EnclosingLocks.Contains))
+        // that the enclosing requests already held, or if changes that the completed request might have made remain unsaved.
+        var isSave = source == CommandSource.SaveChanges;
+        var leavesUncertainChanges = !isSave && _watchedRequest?.UncertainChanges is not null;
+        if (_watchedRequest is { } watched && !leavesUncertainChanges && !locks.All(watched.EnclosingLocks.Contains))
             _watchedRequest = null;
-        if (source != CommandSource.SaveChanges)
+        if (!isSave)
             return null;
 
         ForgetPriorChanges();
         var completed = Interlocked.Exchange(ref _watchedRequest, null);
-        return completed?.Request;
+        return completed is { UncertainChanges.IsFenced: true } ? null : completed?.Request;
     }
 
     /// <summary>
     /// Attributes the next save to a request that has completed, so that a warning can be logged. Call this instead of <see cref="TrackUnsavedChanges"/>
     /// if the context might be in use on another thread, because its change tracker can't be read safely.
     /// </summary>
-    public void WatchForLateSave(RunningRequest request) => _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow());
+    public void WatchForLateSave(RunningRequest request)
+    {
+        var uncertainChanges = _unsaved.Find(changes => changes.IsUncertain && HeldLock.From(request).Contains(changes.Lock));
+        _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow(), uncertainChanges);
+    }
 
     /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
     public bool TrackUnsavedChanges(RunningRequest request, List<HeldLock> locks)
@@ -121,16 +128,43 @@ internal sealed class LockedEntityTracker(DbContext context)
         PriorChanges? prior = null;
         _priorChanges?.Remove(request, out prior);
         if (prior is not null && request.Failure is not LockLostException)
-            entities.ExceptWith(prior.FindUntouched());
+        {
+            var untouched = prior.FindUntouched();
+            entities.ExceptWith(untouched);
+            if (prior.IsUncertain && untouched.Count > 0)
+                AddUnsaved(locks, untouched, isUncertain: true);
+        }
+
         if (entities.Count == 0)
             return false;
 
-        ImmutableInterlocked.Update(ref _unsaved, current => current.AddRange(locks.Select(held => (held, entities))));
+        AddUnsaved(locks, entities, isUncertain: false);
         if (request is RunningLease call)
             OldEntities.OnChangesLeft(call, entities);
         return true;
     }
 
+    private void AddUnsaved(List<HeldLock> locks, HashSet<object> entities, bool isUncertain)
+    {
+        foreach (var held in locks)
+            held.IsNeededAfterRequest = true;
+
+        var added = locks.Select(held => new UnsavedChanges(held, entities, isUncertain));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced).AddRange(added));
+    }
+
+    /// <summary>Represents the entities that a completed request has left unsaved under one lock.</summary>
+    /// <param name="Lock">The lock.</param>
+    /// <param name="Entities">The entities.</param>
+    /// <param name="IsUncertain">
+    /// Whether the changes might precede the request. A holder that has lost its lease must not save them. After a normal release, they're no longer
+    /// fenced, because the next use of the lock would otherwise reject the unrelated changes of a healthy job.
+    /// </param>
+    private sealed record UnsavedChanges(HeldLock Lock, HashSet<object> Entities, bool IsUncertain)
+    {
+        public bool IsFenced => !IsUncertain || Lock.Lease is not LockLease { WasReleasedIntact: true };
+    }
+
     /// <summary>Represents a request that is watched for a late save, and the locks of the enclosing requests that were still held when it completed.</summary>
-    private sealed record CompletedRequest(RunningRequest Request, List<HeldLock> EnclosingLocks);
+    private sealed record CompletedRequest(RunningRequest Request, List<HeldLock> EnclosingLocks, UnsavedChanges? UncertainChanges);
 }

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Update;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -16,6 +17,9 @@ internal sealed class PriorChanges
         .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
         .Select(entry => new Change(entry)));
 
+    /// <summary>Gets a value indicating whether the call was already running when the changes were read, so that it might have made some of them.</summary>
+    public bool IsUncertain { get; init; }
+
     /// <summary>Returns the entities that the call hasn't changed again.</summary>
     public HashSet<object> FindUntouched() => EntryReader.FindEntities(() => _changes.Where(change => change.IsUntouched()).Select(change => change.Entry));
 
@@ -25,6 +29,7 @@ internal sealed class PriorChanges
     private sealed class Change(IUpdateEntry entry)
     {
         private readonly EntityState _state = GetStateAfterDetection(entry);
+        private readonly IProperty[] _writtenProperties = [.. GetWrittenProperties(entry)];
         private readonly object?[] _values =
             [.. entry.EntityType.GetFlattenedProperties().Select(property => property.GetValueComparer().Snapshot(entry.GetCurrentValue(property)))];
 
@@ -32,13 +37,17 @@ internal sealed class PriorChanges
 
         public bool IsUntouched()
         {
-            if (GetStateAfterDetection(Entry) != _state)
+            if (GetStateAfterDetection(Entry) != _state || !GetWrittenProperties(Entry).SequenceEqual(_writtenProperties))
                 return false;
 
             return Entry.EntityType.GetFlattenedProperties()
                 .Zip(_values, (property, value) => property.GetValueComparer().Equals(Entry.GetCurrentValue(property), value))
                 .All(isEqual => isEqual);
         }
+
+        // Update marks properties as modified without changing their values.
+        private static IEnumerable<IProperty> GetWrittenProperties(IUpdateEntry changed) =>
+            changed.EntityType.GetFlattenedProperties().Where(property => changed.IsModified(property) || EntryReader.DiffersFromSnapshot(changed, property));
 
         private static EntityState GetStateAfterDetection(IUpdateEntry changed) =>
             changed.EntityState == EntityState.Unchanged ? EntityState.Modified : changed.EntityState;

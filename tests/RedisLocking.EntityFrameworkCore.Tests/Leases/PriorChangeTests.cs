@@ -1,3 +1,4 @@
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Leases;
@@ -14,8 +15,8 @@ public sealed class PriorChangeTests(Databases databases) : LockedShopTest(datab
         Start();
         Db.Add(new Product { Id = OtherProductId });
 
-        await Lease.RunWithFenceAsync(() => BuyInBulkAsync(Db), passesScope ? Scope : null);
-        await BuyElsewhereAsync(Lease.Next);
+        var lease = await RunAndReleaseAsync(() => BuyInBulkAsync(Db), passesScope ? Scope : null);
+        await BuyElsewhereAsync(new FakeLease(lease.Name, lease.FencingToken.Value + 1));
 
         (await Db.SaveChangesAsync()).ShouldBe(1);
     }
@@ -51,21 +52,39 @@ public sealed class PriorChangeTests(Databases databases) : LockedShopTest(datab
     }
 
     [Fact]
-    public async Task Change_before_the_first_query_of_a_call_with_a_scope_is_fenced()
+    public void Update_counts_as_another_change_but_change_detection_does_not()
+    {
+        using var db = new AccountsDb();
+        var account = db.Attach(new Account { Id = 1 }).Entity;
+        account.Limit = 10;
+        var prior = new PriorChanges(db, changedEntity: null);
+
+        db.ChangeTracker.DetectChanges();
+        prior.FindUntouched().ShouldHaveSingleItem();
+
+        db.Update(account);
+        prior.FindUntouched().ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Change_before_the_first_query_of_a_call_is_rejected_after_a_takeover(bool passesScope)
     {
         var product = await StartAndLoadAsync();
 
-        await Lease.RunWithFenceAsync(() => ChangeAndQueryAsync(product), Scope);
+        await Lease.RunWithFenceAsync(() => ChangeAndQueryAsync(product), passesScope ? Scope : null);
 
         await SaveShouldBeFencedAsync();
     }
 
     [Fact]
-    public async Task Change_before_the_first_query_of_a_call_without_a_scope_logs_that_its_late_save_is_not_fenced()
+    public async Task Change_before_the_first_query_of_a_call_without_a_scope_logs_that_a_save_after_the_release_is_not_fenced()
     {
         var product = await StartAndLoadAsync();
 
-        await Lease.RunWithFenceAsync(() => ChangeAndQueryAsync(product));
+        await RunAndReleaseAsync(() => ChangeAndQueryAsync(product), scope: null);
+        await RunAndReleaseAsync(() => Db.Products.CountAsync(), Scope);
         await Db.SaveChangesAsync();
 
         Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);
@@ -96,6 +115,13 @@ public sealed class PriorChangeTests(Databases databases) : LockedShopTest(datab
         await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
     }
 
+    private async Task<ILockLease> RunAndReleaseAsync(Func<Task> work, IServiceProvider? scope)
+    {
+        await using var lease = await Locks.Mutex(Lease.Name).AcquireAsync(TimeSpan.Zero);
+        await lease.RunWithFenceAsync(work, scope);
+        return lease;
+    }
+
     private Task<Product> StartAndLoadAsync()
     {
         Start();
@@ -113,5 +139,21 @@ public sealed class PriorChangeTests(Databases databases) : LockedShopTest(datab
         await BuyElsewhereAsync(Lease.Next);
         await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
         await StockShouldBeAsync(99);
+    }
+
+    private sealed class AccountsDb : DbContext
+    {
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.Entity<Account>();
+    }
+
+    private sealed class Account
+    {
+        public int Id { get; set; }
+
+        public int Balance { get; set; }
+
+        public int Limit { get; set; }
     }
 }
