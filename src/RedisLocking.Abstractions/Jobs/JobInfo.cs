@@ -1,5 +1,3 @@
-using RedisLocking.Core.Locks.Jobs;
-
 namespace RedisLocking.Jobs;
 
 /// <summary>Describes a job for administration purposes.</summary>
@@ -10,5 +8,5 @@ namespace RedisLocking.Jobs;
 public sealed record JobInfo(LockName Name, JobState State, JobStatus Status, LockHolder? Holder)
 {
     /// <summary>Gets the cron expression and its time zone, or null if no scheduler has recorded them.</summary>
-    public string? Schedule => SuccessorSchedule.Find(Status) ?? Status.Scheduler?.Schedule ?? Status.StartedBy?.Schedule;
+    public string? Schedule => Status.Scheduler?.Schedule ?? Status.StartedBy?.Schedule;
 }

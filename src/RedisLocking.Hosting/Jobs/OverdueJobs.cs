@@ -16,7 +16,7 @@ internal static class OverdueJobs
     public static bool? IsOverdue(JobInfo job)
     {
         var status = job.Status;
-        var schedule = ParseSchedule(status.Scheduler?.Schedule ?? job.Schedule);
+        var schedule = ParseSchedule(job.Schedule);
 
         // A scheduler is allowed to skip the occurrences that were due during a run, or before its schedule applied.
         var handledUntil = new[] { status.LastStarted, status.LastSuccess, status.ScheduledSince }.Max();
@@ -32,7 +32,7 @@ internal static class OverdueJobs
             return HasMissedExternalRetry(job, schedule, from) || HasMissedExternalStart(schedule, from, status.Now);
 
         var hasMissedHostedStart = status.Now - schedule.GetNext(from) >= HostedGraceTime;
-        if (SuccessorSchedule.Find(status) is not { } successorText)
+        if (FindSuccessorSchedule(status, status.Scheduler) is not { } successorText)
             return hasMissedHostedStart;
         if (ParseSchedule(successorText) is not { } successor)
             return hasMissedHostedStart ? null : false;
@@ -40,6 +40,16 @@ internal static class OverdueJobs
         // The record doesn't show whether the job has moved back to AddCronJob, so both schedulers must have missed an occurrence.
         var hasMissedBothStarts = hasMissedHostedStart && HasMissedExternalStart(successor, from, status.Now);
         return hasMissedBothStarts || HasMissedExternalRetry(job, successor, from);
+    }
+
+    /// <summary>Returns the schedule of the last run if another scheduler started it after the recorded schedule took effect, or else null.</summary>
+    private static string? FindSuccessorSchedule(JobStatus status, JobScheduler recorded)
+    {
+        if (status.StartedBy is not { } starter || status.LastStarted <= status.ScheduledSince)
+            return null;
+
+        var isSameScheduler = starter.Application == recorded.Application && starter.Environment == recorded.Environment;
+        return isSameScheduler ? null : starter.Schedule;
     }
 
     /// <summary>Determines whether a failed job has waited too long for another attempt. A crontab makes only one attempt on each host.</summary>

@@ -55,17 +55,6 @@ public sealed class OverdueJobTests
     }
 
     [Theory]
-    [InlineData(-1, "@daily (UTC)")]
-    [InlineData(1, Hourly)]
-    public void Job_that_moved_between_schedulers_shows_the_newer_schedule(int hostedDaysAfterLastRun, string expected)
-    {
-        var job = CreateJob("@daily (UTC)", Midnight, minutesLater: 2 * 24 * 60);
-        var status = job.Status with { Scheduler = new("Host") { Schedule = Hourly }, ScheduledSince = Midnight.AddDays(hostedDaysAfterLastRun) };
-
-        (job with { Status = status }).Schedule.ShouldBe(expected);
-    }
-
-    [Theory]
     [InlineData(null, 24, false), InlineData(null, 25, true)]
     [InlineData("Previous", 24, false), InlineData("Previous", 25, true)] // The job has moved to a crontab.
     [InlineData("Shop", 25, false)] // A deployment has interrupted a long run of AddCronJob.

@@ -77,6 +77,24 @@ public sealed class JobsTests
     }
 
     [Fact]
+    public async Task Job_shows_its_hosted_schedule_until_the_documented_command_removes_it()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = Connect(redis);
+        var hosted = locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "@daily" } });
+        var external = locks.Job("report", new() { Scheduler = new("cron") { Schedule = "@hourly" } });
+        await hosted.RecordSchedulerAsync(Monday.AddDays(-1));
+        await external.RunOnceAsync(Monday, (_, _) => Task.CompletedTask);
+
+        var before = await Redislock.RunAsync(redis, "jobs");
+        await redis.CliAsync("HDEL", "locks:{report}:job", "scheduler", "scheduled");
+        var after = await Redislock.RunAsync(redis, "jobs");
+
+        before.Output.ShouldStartWith("report\tsucceeded\t@daily\t");
+        after.Output.ShouldBe(before.Output.Replace("@daily", "@hourly"));
+    }
+
+    [Fact]
     public async Task Line_separators_and_direction_marks_are_escaped_in_schedules_and_owners()
     {
         await using var redis = await RedisServer.StartAsync();
