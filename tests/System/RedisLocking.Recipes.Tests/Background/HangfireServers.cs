@@ -5,13 +5,14 @@ namespace RedisLocking.Recipes.Tests.Background;
 /// <summary>Starts Hangfire servers that have one worker and poll frequently.</summary>
 internal static class HangfireServers
 {
-    public static BackgroundJobServer Start(JobStorage storage, object job)
+    public static BackgroundJobServer Start(JobStorage storage, object job, TimeSpan stopTimeout = default)
     {
         var options = new BackgroundJobServerOptions
         {
             Activator = new SingleJobActivator(job),
             WorkerCount = 1,
-            ShutdownTimeout = TestTimeouts.LongOperation,
+            StopTimeout = stopTimeout,
+            ShutdownTimeout = stopTimeout + TestTimeouts.LongOperation,
             SchedulePollingInterval = TimeSpan.FromMilliseconds(200),
             CancellationCheckInterval = TimeSpan.FromSeconds(1),
         };

@@ -31,8 +31,10 @@ public sealed class HangfireTests
         reports.Occurrences.ShouldAllBe(occurrence => occurrence.Second % 2 == 0);
     }
 
-    [Fact]
-    public async Task Waiting_Hangfire_server_takes_over_after_a_failure()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Waiting_Hangfire_server_takes_over_after_a_shutdown_or_a_failure(bool shutsDown)
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
@@ -48,7 +50,10 @@ public sealed class HangfireTests
         using var secondServer = HangfireServers.Start(second, new NightlyReport(locks, reports));
         await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the second server waits");
 
-        write.Fail();
+        if (shutsDown)
+            firstServer.SendStop();
+        else
+            write.Fail();
 
         await Eventually.BecomesTrueAsync(() => reports.Occurrences.Contains(interrupted), "the interrupted occurrence is complete");
         reports.Occurrences.ShouldBeUnique();
@@ -73,7 +78,7 @@ public sealed class HangfireTests
     private static void Schedule(IRecurringJobManager jobs, string cron)
     {
         #region hangfire-schedule
-        jobs.AddOrUpdate<NightlyReport>("nightly-report", job => job.RunAsync(null!), cron,
+        jobs.AddOrUpdate<NightlyReport>("nightly-report", job => job.RunAsync(null!, default), cron,
             new RecurringJobOptions { MisfireHandling = MisfireHandlingMode.Strict });   // Otherwise, "Time" differs between instances.
         #endregion
     }
@@ -81,12 +86,11 @@ public sealed class HangfireTests
     #region hangfire-job
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports)
     {
-        // Hangfire would cancel a CancellationToken parameter at shutdown.
-        public async Task RunAsync(PerformContext context)
+        public async Task RunAsync(PerformContext context, CancellationToken stop)
         {
             var time = context.GetJobParameter<long?>("Time") ?? throw new InvalidOperationException("Start the job with TriggerJob, not with Enqueue.");
             var due = DateTimeOffset.FromUnixTimeSeconds(time);
-            var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(run, ct));
+            var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(run, ct), stop);
             if (outcome == JobOutcome.GivenUp)
                 throw new InvalidOperationException("All attempts have failed.");   // Otherwise, Hangfire reports a success.
         }

@@ -113,9 +113,10 @@ public sealed class SchedulerDeploymentTests(RedisServerFixture redis) : RecipeT
             var client = new BackgroundJobClient(storage);
             var jobId = locks is null
                 ? client.Enqueue<PlainReport>(job => job.RunAsync())
-                : client.Enqueue<HangfireTests.NightlyReport>(job => job.RunAsync(null!));
+                : client.Enqueue<HangfireTests.NightlyReport>(job => job.RunAsync(null!, default));
             connection.SetJobParameter(jobId, "Time", $"{Due.ToUnixTimeSeconds()}");
-            using var server = HangfireServers.Start(storage, locks is null ? new PlainReport(reports) : new HangfireTests.NightlyReport(locks, reports));
+            object report = locks is null ? new PlainReport(reports) : new HangfireTests.NightlyReport(locks, reports);
+            using var server = HangfireServers.Start(storage, report, stopTimeout: TestTimeouts.LongOperation);
 
             await Stopping;
             server.SendStop();
