@@ -59,18 +59,21 @@ public sealed class JobAlertTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Alert_reports_a_command_that_hangs_in_the_documented_crontab_line()
+    public async Task Documented_crontab_line_kills_a_hung_script_with_its_child_and_triggers_the_alert()
     {
+        // The child ignores SIGTERM. If it survived, it would write to the inherited output, which is read until every process has closed it.
+        const string Script = """sh -c '(trap "" TERM; sleep 20; echo survived) & wait'""";
         var line = Document.GetCodeBlocks(RepositoryRoot.Read("docs/cli.md"), "cron").Single();
         var command = line.Split("/usr/local/bin/")[1]
             .Replace("0 3 * * *", GetDailyCron(GetCurrentMinute()))
             .Replace("Europe/Berlin", "UTC")
-            .Replace("2h /opt/reports/nightly.sh", "0.2s sleep 600");
+            .Replace("2h /opt/reports/nightly.sh", $"1s {Script}");
 
         var hosts = await Task.WhenAll(RunShellAsync(command), RunShellAsync(command));
 
-        const int TimedOut = 124;
-        hosts.Select(host => host.ExitCode).ShouldBe([TimedOut, TimedOut]);
+        const int Killed = 137;
+        hosts.Select(host => host.ExitCode).ShouldBe([Killed, Killed]);
+        hosts.Select(host => host.Output).ShouldBe(["", ""]);
         (await _locks.Administration.ListJobsAsync()).Jobs.ShouldHaveSingleItem().State.ShouldBe(JobState.Abandoned);
         await ShouldReportAsync("nightly-report");
     }
