@@ -9,7 +9,7 @@ public interface IPaymentProvider
     // Searches the metadata, and returns the current state of the charge, or null.
     Task<Charge?> FindChargeAsync(Guid attemptId);
 
-    // Cancels the charge only if it's waiting for the customer. Returns its current state, even if it has completed or can't be canceled.
+    // Cancels the charge only if it's waiting for the customer's browser. Returns its current state, even if it has completed or can't be canceled.
     Task<Charge> CancelAsync(string chargeId);
 
     // Refunds the whole charge. Does nothing if it's already refunded.
