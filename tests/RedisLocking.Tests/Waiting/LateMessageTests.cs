@@ -17,15 +17,15 @@ public sealed class LateMessageTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server);
+
+        // B's clock is frozen, so only the message can notify B of the handoff. Otherwise, a keep-alive might detect it first.
+        await using var b = await Peer.OpenAsync(server, time: new ManualTime());
         await using var c = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var lateWaiter = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await server.UntilQueuedAsync(Key);
+        await b.UntilJoinedAsync();
         b.Network.HoldReplies();
-        await server.UntilScriptRunAsync();
         await holder.DisposeAsync();
-        await server.UntilHeldByAsync(Key, b);
 
         // B's handoff window expires while its message is still in flight, and C acquires the lock.
         var otherLease = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
