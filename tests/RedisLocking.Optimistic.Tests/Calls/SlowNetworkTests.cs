@@ -36,11 +36,10 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await WaitUntilStoredAsync("b");
 
         // Hold back the second attempt, so that only the first attempt can produce a reply.
-        _network.HoldRequests();
-        var callsBefore = _network.ScriptCalls;
+        var secondAttemptHeld = _network.HoldRequestsFromNextScriptCall();
 
         _time.Advance(TimeSpan.FromSeconds(1.5));
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > callsBefore, "the call was sent again");
+        await secondAttemptHeld.WithTestTimeout();
         _network.PassReplies();
 
         (await putting.WithTestTimeout()).ShouldBe(await _otherStore.GetAsync<int>("b"));

@@ -98,15 +98,14 @@ internal sealed class Peer : IAsyncDisposable
     {
         // Let only the first attempt reach the server, where it finds the lock held.
         var calls = Network.ScriptCalls;
-        var bytes = Network.BytesToServer;
         Network.HoldReplies();
         var waiting = startAcquire().AsTask();
-        await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls && Network.BytesToServer > bytes, "the attempt has reached the server");
+        await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls, "the first attempt was sent");
 
         // Delay the call that joins the queue, so that its round trip takes longer than the poll interval.
-        Network.HoldRequests();
+        var joinHeld = Network.HoldRequestsFromNextScriptCall();
         Network.PassReplies();
-        await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls + 1, "the join was sent");
+        await joinHeld.WithTestTimeout();
         _time!.Advance(TimeSpan.FromMilliseconds(300));
         Network.PassRequests();
         await UntilJoinedAsync();

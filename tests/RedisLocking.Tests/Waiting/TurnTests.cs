@@ -219,10 +219,9 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         var holder = await WaitAsync(Elsewhere, "mutex");
         var callers = Enumerable.Range(0, callerCount).Select(_ => WaitAsync(peer, "mutex")).ToList();
         await peer.UntilJoinedAsync();
-        var callsBefore = peer.Network.ScriptCalls;
-        peer.Network.HoldRequests();
+        var pollHeld = peer.Network.HoldRequestsFromNextScriptCall();
         await holder.DisposeAsync();
-        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > callsBefore, "the process polls for its handoff");
+        await pollHeld.WithTestTimeout();
         Time.Advance(TimeSpan.FromMilliseconds(roundTrip));
         peer.Network.PassRequests();
         return callers;

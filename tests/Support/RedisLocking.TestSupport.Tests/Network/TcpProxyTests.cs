@@ -70,6 +70,23 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
+    public async Task HoldRequestsFromNextScriptCall_forwards_earlier_commands_and_holds_the_script_call()
+    {
+        await using var client = await ConnectAsync();
+        var held = _proxy.HoldRequestsFromNextScriptCall();
+        await client.SendAsync("SET", _key, "command");
+        held.IsCompleted.ShouldBeFalse();
+
+        var reply = client.SendAsync("EVAL", "return redis.call('SET', KEYS[1], 'script')", "1", _key);
+        await held.WithTestTimeout();
+        (await GetStoredValueAsync()).ShouldBe("command");
+
+        _proxy.PassRequests();
+        await reply;
+        (await GetStoredValueAsync()).ShouldBe("script");
+    }
+
+    [Fact]
     public async Task Detained_command_runs_on_delivery_after_later_commands()
     {
         await using var client = await ConnectAsync();

@@ -149,7 +149,7 @@ internal sealed class ProxiedConnection : IDisposable
                 continue;
 
             requests.Add(request);
-            _proxy.CountRequest(request);
+            _proxy.OnRequest(request);
             if (_proxy.Trap is { } trap && trap.TryTrigger(request))
             {
                 _triggeredTrap = trap;

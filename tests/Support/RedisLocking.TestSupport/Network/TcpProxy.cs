@@ -16,6 +16,7 @@ public sealed class TcpProxy : IAsyncDisposable
     private volatile int _serverPort;
     private Socket? _listener;
     private Task _accepting = Task.CompletedTask;
+    private TaskCompletionSource? _nextScriptCallHeld;
     private long _delayToServerTicks;
     private long _delayToClientTicks;
     private long _requests;
@@ -128,7 +129,20 @@ public sealed class TcpProxy : IAsyncDisposable
     public void PassReplies() => Replies.Open();
 
     /// <summary>Holds requests from clients. Replies from the server are still forwarded.</summary>
+    /// <remarks>
+    /// Commands behind a held request aren't read or counted, and a client can send a background command at any time. To wait until a script call is
+    /// held, use <see cref="HoldRequestsFromNextScriptCall"/>.
+    /// </remarks>
     public void HoldRequests() => Commands.Close();
+
+    /// <summary>Forwards requests until the next script call, and then holds that call and all subsequent requests.</summary>
+    /// <returns>A task that completes when the script call is held.</returns>
+    public Task HoldRequestsFromNextScriptCall()
+    {
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Volatile.Write(ref _nextScriptCallHeld, held);
+        return held.Task;
+    }
 
     /// <summary>Forwards the held requests and all subsequent requests.</summary>
     public void PassRequests() => Commands.Open();
@@ -244,13 +258,13 @@ public sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    internal void CountRequest(ReadOnlySpan<byte> request)
+    internal void OnRequest(ReadOnlySpan<byte> request)
     {
         Interlocked.Increment(ref _requests);
         var isScript = request.IndexOf("\r\nEVAL"u8) >= 0;
         var isNativeDelete = request.StartsWith("*4\r\n$5\r\nDELEX"u8) || request.StartsWith("*3\r\n$7\r\nDELIFEQ"u8);
         if (isScript || isNativeDelete)
-            Interlocked.Increment(ref _scriptCalls);
+            OnScriptCall();
     }
 
     internal void CountToServer(int bytes) => Interlocked.Add(ref _bytesToServer, bytes);
@@ -258,6 +272,18 @@ public sealed class TcpProxy : IAsyncDisposable
     internal void CountRoundTrip() => Interlocked.Increment(ref _roundTrips);
 
     internal void CountToClient(int bytes) => Interlocked.Add(ref _bytesToClient, bytes);
+
+    private void OnScriptCall()
+    {
+        // Decide before counting, so that a call that a test has already seen in ScriptCalls isn't mistaken for the next one.
+        var held = Interlocked.Exchange(ref _nextScriptCallHeld, null);
+        Interlocked.Increment(ref _scriptCalls);
+        if (held is null)
+            return;
+
+        HoldRequests();
+        held.SetResult();
+    }
 
     private async Task AcceptAsync(Socket listener)
     {
