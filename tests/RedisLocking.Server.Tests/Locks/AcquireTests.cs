@@ -109,8 +109,12 @@ public sealed class AcquireTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task Lease_expires_without_renewal(string store)
     {
-        await using var service = await StartAsync(store);
+        // The clock is frozen, so that an in-memory lease can't expire before the service returns it. Redis uses its own clock.
+        var time = new ManualTime();
+        await using var service = await TestService.StartAsync(store, redis, time);
         var acquired = await service.Http.PostAsync("/v1/locks/order:42", new { ttl = "100ms" });
+
+        time.Advance(TimeSpan.FromMilliseconds(200));
 
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease has expired");
     }

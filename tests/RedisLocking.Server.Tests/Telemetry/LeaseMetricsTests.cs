@@ -12,6 +12,9 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
     private const string LostMetric = "redislocking_leases_lost_total";
     private const string HeldMetric = "redislocking_leases_held";
 
+    // This TTL must outlast the acquisition on a busy machine. Otherwise, the service returns 503, and there's no lease to lose.
+    private const string ShortTtl = "2s";
+
     private readonly string _prefix = $"{Guid.NewGuid():N}";
     private MeteredService _first = null!;
     private MeteredService _second = null!;
@@ -39,7 +42,7 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         await ShouldBeGoneEverywhereAsync(released);
 
         // This write lock expires, and another caller acquires it.
-        await _first.Http.PostAsync("/v1/locks/abandoned", new { ttl = "100ms", mode = "write" });
+        (await _first.Http.PostAsync("/v1/locks/abandoned", new { ttl = ShortTtl, mode = "write" })).Status.ShouldBe(HttpStatusCode.Created);
         (await _second.Http.PostAsync("/v1/locks/abandoned", new { ttl = "10m", mode = "write", wait = "50s" })).Status.ShouldBe(HttpStatusCode.Created);
 
         // This permit is force-released.
@@ -52,9 +55,9 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         await redis.Server.CliAsync("DEL", $"{_prefix}:{{deleted}}");
         (await _first.Http.PutAsync(deleted.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
 
-        // This leadership and this read lock expire.
-        var leader = await _first.Http.PostAsync("/v1/elections/expired", new { value = "a", ttl = "2s" });
-        var reader = await _first.Http.PostAsync("/v1/locks/expired-reader", new { ttl = "100ms", mode = "read" });
+        // This read lock and this leadership expire, in that order.
+        var reader = await _first.Http.PostAsync("/v1/locks/expired-reader", new { ttl = ShortTtl, mode = "read" });
+        var leader = await _first.Http.PostAsync("/v1/elections/expired", new { value = "a", ttl = ShortTtl });
         await Eventually.BecomesTrueAsync(
             async () => (await _second.Http.PutAsync($"{leader.Lease}/value", new { value = "b" })).Status == HttpStatusCode.Gone,
             "the leadership has expired");
