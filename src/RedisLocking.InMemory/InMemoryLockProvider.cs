@@ -63,7 +63,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     public IAnswerStore Answers { get; }
 
     object? IServiceProvider.GetService(Type serviceType) =>
-        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = _jobs }.GetService(serviceType);
+        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = _jobs, Time = _table.Time }.GetService(serviceType);
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => CreateLock(name, LockRequest.Mutex, options);

@@ -86,7 +86,8 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     public IAnswerStore Answers { get; }
 
     object? IServiceProvider.GetService(Type serviceType) =>
-        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = new TestJobRecords(_store) }.GetService(serviceType);
+        new ProviderFeatures { Administration = Administration, ResponseStore = Answers, Jobs = new TestJobRecords(_store), Time = _store.Time }
+            .GetService(serviceType);
 
     private InMemoryLockProvider Inner
     {

@@ -351,6 +351,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             Jobs = _jobs,
             GetWarningAsync = _connection.Eviction!.GetWarningAsync,
             OutageLog = _setup.OutageLog,
+            Time = _host.Clock.Provider,
             IsInRedis = true,
             MaxTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
         };

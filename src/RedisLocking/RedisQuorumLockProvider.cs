@@ -208,6 +208,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
             ResponseRetry = RedisResponseStore.CreateRetry(_host, _options.MaxOutage),
             GetWarningAsync = GetWarningAsync,
             OutageLog = _setup.OutageLog,
+            Time = _host.Clock.Provider,
             IsInRedis = true,
             MaxTtl = _options.EffectiveHoldOff,
             ExpectUnusedServers = _unusedServers.Request,

@@ -22,6 +22,9 @@ internal sealed class ProviderFeatures
 
     public IJobRecords? Jobs { get; init; }
 
+    /// <summary>Gets the clock that measures the provider's leases.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>
     /// Gets a delegate that describes a store setting that endangers locks and how to fix it, or that returns null if there is none. Health
     /// checks report the result.

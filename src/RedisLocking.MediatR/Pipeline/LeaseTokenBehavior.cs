@@ -18,17 +18,18 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
 
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        var message = HasLock ? FindRunningMessage() : null;
+        // Use the innermost request of this type, because a nested request of the same type has its own lease or none.
+        var message = HasLock ? RunningMessage.FindInnermost<TRequest>() : null;
         message?.IsHandlerPending = false;
         return message?.Lease is null ? next(cancellationToken) : HandleAsync(next, message, cancellationToken);
     }
 
-    // Use the innermost running request of this type, because a nested request of the same type has its own lease or none.
-    private static RunningMessage? FindRunningMessage() =>
-        RunningRequest.Find(static running => running is RunningMessage && running.MessageType == typeof(TRequest)) as RunningMessage;
-
     private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
+        using var step = locked.StartStep();
+        if (step is null)
+            return await next(cancellationToken).ConfigureAwait(false);
+
         var handlerToken = locked.HandlerCancellationToken;
         using var linkedSource = cancellationToken == handlerToken ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handlerToken);
         var token = linkedSource?.Token ?? cancellationToken;

@@ -6,8 +6,8 @@ using RedisLocking.Core.Attributes.Messages;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Prevents a locked request from reaching its handler without the lock. It can add the locking behavior if the pipeline has none. For a <c>[Fenced]</c>
-/// request, it also adds failure observers, which prevent the commit on an exception after the handler has started.
+/// Prevents a locked request from reaching its handler without the lock. It can add the locking behavior if the pipeline has none. If it does, or
+/// if the request is <c>[Fenced]</c>, it also adds a <see cref="StepObserver{TRequest, TResponse}"/> after each behavior under the lock.
 /// </summary>
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 /// <typeparam name="TResponse">The type of the response.</typeparam>
@@ -33,7 +33,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
         var lockingBehavior = missingBehaviors.GetOrCreate<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope, ObserveHandler);
 
-        // Null means that an inner behavior or the application acquires the lock. A fenced request still needs its failure observers.
+        // Null means that an inner behavior or the application acquires the lock. A fenced request still needs its observers.
         if (lockingBehavior is null && !IsFenced)
             return next(cancellationToken);
 
@@ -67,7 +67,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
         return (TResponse)result!;
     }
 
-    /// <summary>Adds the locking behavior, if any, and a fenced request's failure observers, and puts the lease token behavior last.</summary>
+    /// <summary>Adds the locking behavior, if any, and the observers, and puts the lease token behavior last.</summary>
     private static List<IPipelineBehavior<TRequest, TResponse>> BuildPipeline(
         List<IPipelineBehavior<TRequest, TResponse>> behaviors, LockingBehavior<TRequest, TResponse>? lockingBehavior)
     {
@@ -79,7 +79,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
         }
 
         behaviors.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
-        var pipeline = IsFenced ? AddFailureObservers(behaviors) : behaviors;
+        var pipeline = AddObservers(behaviors);
         pipeline.Add(new LeaseTokenBehavior<TRequest, TResponse>());
         ObserveHandler(pipeline);
         return pipeline;
@@ -97,14 +97,14 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
         }
     }
 
-    private static List<IPipelineBehavior<TRequest, TResponse>> AddFailureObservers(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
+    private static List<IPipelineBehavior<TRequest, TResponse>> AddObservers(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
     {
         var lockingIndex = behaviors.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>);
         if (lockingIndex < 0)
             return behaviors;
 
         var outsideLock = behaviors[..lockingIndex];
-        var underLock = FailureObserver<TRequest, TResponse>.InsertAfterEach(behaviors[lockingIndex..]);
+        var underLock = StepObserver<TRequest, TResponse>.InsertAfterEach(behaviors[lockingIndex..]);
         return [.. outsideLock, .. underLock];
     }
 

@@ -23,4 +23,15 @@ internal static partial class MessageLog
         "Request {Request} had no value for {Placeholder}, and succeeded without that lock. Check that the placeholder refers to an existing "
         + "value. Reject requests that lack it in your validation, or set WhenValueIsMissing = WhenValueIsMissing.Reject in its [Locked]")]
     public static partial void SucceededWithoutValue(this ILogger logger, string request, string placeholder);
+
+    [LoggerMessage(8, LogLevel.Warning,
+        "The handler of request {Request} is still running, but no longer has its lock. After a behavior stops waiting for a handler, the lock is held "
+        + "for at most one more TTL, and a lock that is shared with an endpoint or your own lease only until that owner releases it. To hold the "
+        + "lock until the handler completes, add that behavior in AddMediatR, call cfg.AddLocking() after it, and lock only the request")]
+    public static partial void HandlerOutlivedLock(this ILogger logger, string request);
+
+    [LoggerMessage(9, LogLevel.Warning,
+        "A behavior of request {Request} returned before it called next, so the handler runs without its lock. Add that behavior in AddMediatR, "
+        + "and call cfg.AddLocking() after it")]
+    public static partial void HandlerStartedAfterRelease(this ILogger logger, string request);
 }

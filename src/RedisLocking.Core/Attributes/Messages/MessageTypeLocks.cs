@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
@@ -20,12 +21,15 @@ internal sealed class MessageTypeLocks(
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _innerLocks = new();
     private readonly ConcurrentDictionary<LockPlaceholder, bool> _loggedPlaceholders = new();
     private bool _isSetupValidated;
+    private bool _hasLoggedLateStart;
 
     public LockedMessage Settings => settings;
 
     public ILogger? Logger => logger;
 
     public MessageAcquirer Acquirer { get; } = new(settings, provider, logger);
+
+    public TimeProvider Time => ProviderFeatures.From(provider).Time;
 
     public bool IsFenced => settings.Fenced is not null;
 
@@ -76,6 +80,14 @@ internal sealed class MessageTypeLocks(
             if (_loggedPlaceholders.TryAdd(placeholder, true))
                 logger?.SucceededWithoutValue(messageType, placeholder.Text);
         }
+    }
+
+    /// <summary>Logs a warning the first time that a pipeline continues after its locks were released.</summary>
+    public void ReportLateStart()
+    {
+        var wasLogged = Interlocked.Exchange(ref _hasLoggedLateStart, true);
+        if (!wasLogged)
+            logger?.HandlerStartedAfterRelease(settings.Type.FullName!);
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// turns: only one of them runs at a time.
 /// </remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
-internal sealed class RunningMessage : RunningRequest
+internal sealed partial class RunningMessage : RunningRequest
 {
     private readonly MessageTypeLocks _locks;
     private readonly object? _message;
@@ -83,7 +83,7 @@ internal sealed class RunningMessage : RunningRequest
     {
         try
         {
-            if (lease is not null && _hasSucceeded && AbortsOnLoss)
+            if (lease is not null && _hasSucceeded && AbortsOnLoss && !HasOutlivedCaller)
             {
                 if (IsLost)
                     throw CreateLostException(cancellation: null);

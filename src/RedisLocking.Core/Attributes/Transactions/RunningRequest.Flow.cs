@@ -35,6 +35,15 @@ internal partial class RunningRequest
     /// <summary>Returns the first request of <see cref="InCurrentFlow"/> that matches, without allocating.</summary>
     public static RunningRequest? Find(Func<RunningRequest, bool> matches) => FindFrom(Current.Value, matches);
 
+    /// <summary>Returns the innermost request of the current async flow that matches, even if it has completed.</summary>
+    public static RunningRequest? FindIncludingEnded(Func<RunningRequest, bool> matches)
+    {
+        var request = Current.Value;
+        while (request is not null && !matches(request))
+            request = request._enclosing;
+        return request;
+    }
+
     /// <summary>
     /// Makes this the current request for the calling <c>async</c> method and the tasks that it starts. Disposing the result hides the lease from
     /// <see cref="LockLeaseAccessor"/> again. The result is null if the request has no lock policy.

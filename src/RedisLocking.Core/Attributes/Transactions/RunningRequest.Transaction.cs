@@ -48,10 +48,10 @@ internal partial class RunningRequest
         while (Find(IsInScope) is { } sender)
         {
             await sender._turn!.WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (!sender._hasEnded)
+            if (sender is { _hasEnded: false, Transaction: not null })
                 return sender;
 
-            // The sender completed during the wait, so continue with the request that encloses it.
+            // The sender completed or left the transaction during the wait, so continue with the request that encloses it.
             sender.EndTurn();
         }
 
@@ -75,6 +75,15 @@ internal partial class RunningRequest
 
     /// <summary>Waits for the nested requests that the handler hasn't awaited. Requests that are sent later wait until this one has completed.</summary>
     public Task WaitForNestedAsync() => _completionTurn ??= _turn!.WaitAsync();
+
+    /// <summary>Ends the turn of a request that outlives its caller, so that the transaction doesn't wait for it.</summary>
+    protected async Task LeaveTransactionAsync()
+    {
+        await WaitForNestedAsync().ConfigureAwait(false);
+        Transaction = null;
+        EndTurn();
+        _sender?.EndTurn();
+    }
 
     // Releases the lease, waits for the nested requests, and then ends the turn. Releasing only returns the lease to the transaction, which still holds
     // the lock. It comes first, because a request that is waiting for its turn might need the lease.

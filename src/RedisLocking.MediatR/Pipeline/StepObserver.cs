@@ -1,0 +1,64 @@
+using MediatR;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.Transactions;
+
+namespace RedisLocking.Pipeline;
+
+/// <summary>
+/// Runs between the behaviors under a request's lock, and holds that lock until the rest of the pipeline completes, even if the preceding behavior stops
+/// waiting for it.
+/// </summary>
+/// <remarks>
+/// After the handler of a fenced request has started, an exception also prevents the commit, even if an outer behavior converts it to a result. An exception
+/// before that point, such as a validation error, leaves no partial work.
+/// </remarks>
+/// <typeparam name="TRequest">The type of the request.</typeparam>
+/// <typeparam name="TResponse">The type of the response.</typeparam>
+/// <param name="run">The state that all observers of one request share.</param>
+/// <param name="isFirst">Whether this observer directly follows the locking behavior.</param>
+/// <param name="isLast">Whether this observer is the closest to the handler.</param>
+internal sealed class StepObserver<TRequest, TResponse>(StepObserver<TRequest, TResponse>.Run run, bool isFirst, bool isLast)
+    : IPipelineBehavior<TRequest, TResponse>
+    where TRequest : notnull
+{
+    /// <summary>Returns the behaviors of one request, with an observer inserted after each of them.</summary>
+    public static List<IPipelineBehavior<TRequest, TResponse>> InsertAfterEach(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
+    {
+        var run = new Run();
+        var pipeline = new List<IPipelineBehavior<TRequest, TResponse>>(behaviors.Count * 2);
+        for (var index = 0; index < behaviors.Count; index++)
+        {
+            pipeline.Add(behaviors[index]);
+            pipeline.Add(new StepObserver<TRequest, TResponse>(run, isFirst: index == 0, isLast: index == behaviors.Count - 1));
+        }
+
+        return pipeline;
+    }
+
+    public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    {
+        // A behavior that passes the work to a background queue loses the async flow, so only the first observer can rely on it.
+        if (isFirst)
+            run.Message = RunningMessage.FindInnermost<TRequest>();
+        if (isLast)
+            run.HasHandlerStarted = true;
+
+        using var step = run.Message?.StartStep();
+        try
+        {
+            return await next(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (run.HasHandlerStarted && run.Message is { IsFenced: true })
+        {
+            RunningRequest.CurrentTransaction?.PreventCommit(failure);
+            throw;
+        }
+    }
+
+    internal sealed class Run
+    {
+        public RunningMessage? Message { get; set; }
+
+        public bool HasHandlerStarted { get; set; }
+    }
+}
