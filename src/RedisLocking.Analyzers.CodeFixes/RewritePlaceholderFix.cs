@@ -13,6 +13,8 @@ namespace RedisLocking.Analyzers.CodeFixes;
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 internal sealed class RewritePlaceholderFix : CodeFixProvider
 {
+    private const string OptionalValues = "OptionalValues";
+
     public override ImmutableArray<string> FixableDiagnosticIds { get; } = [Rules.UnknownPlaceholder.Id];
 
     public override FixAllProvider GetFixAllProvider() => WellKnownFixAllProviders.BatchFixer;
@@ -34,17 +36,34 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
 
             var codeAction = CodeAction.Create(
                 $"Replace with {replacement}",
-                _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)),
+                _ => Task.FromResult(Rewrite(context.Document, root, literal, properties)),
                 equivalenceKey: replacement);
             context.RegisterCodeFix(codeAction, diagnostic);
         }
     }
 
-    private static Document Rewrite(Document document, SyntaxNode root, LiteralExpressionSyntax literal, string placeholder, string replacement)
+    private static Document Rewrite(Document document, SyntaxNode root, LiteralExpressionSyntax template, ImmutableDictionary<string, string?> properties)
     {
-        // Only the placeholder is replaced, so the literal stays verbatim or raw and keeps its escapes.
-        var text = literal.Token.Text.Replace(placeholder, replacement);
-        var rewritten = SyntaxFactory.ParseExpression(text).WithTriviaFrom(literal);
-        return document.WithSyntaxRoot(root.ReplaceNode(literal, rewritten));
+        // OptionalValues refers to the placeholder by its source and path, so it must change too.
+        var optionalValues = FindOptionalValues(template).Where(literal => literal.Token.ValueText == properties[PlaceholderError.NameKey]);
+        var rewritten = root.ReplaceNodes(
+            optionalValues.Append(template),
+            (literal, _) => literal == template
+                ? Replace(literal, PlaceholderError.PlaceholderKey, PlaceholderError.ReplacementKey)
+                : Replace(literal, PlaceholderError.NameKey, PlaceholderError.ReplacementNameKey));
+        return document.WithSyntaxRoot(rewritten);
+
+        // Only a part of the text is replaced, so the literal stays verbatim or raw and keeps its escapes.
+        SyntaxNode Replace(LiteralExpressionSyntax literal, string oldKey, string newKey) =>
+            SyntaxFactory.ParseExpression(literal.Token.Text.Replace(properties[oldKey]!, properties[newKey])).WithTriviaFrom(literal);
+    }
+
+    private static IEnumerable<LiteralExpressionSyntax> FindOptionalValues(LiteralExpressionSyntax template)
+    {
+        var declaration = template.Ancestors().FirstOrDefault(node => node is AttributeSyntax or BaseObjectCreationExpressionSyntax);
+        var setting = declaration?.DescendantNodes().FirstOrDefault(node =>
+            node is AttributeArgumentSyntax { NameEquals.Name.Identifier.ValueText: OptionalValues }
+                or AssignmentExpressionSyntax { Left: IdentifierNameSyntax { Identifier.ValueText: OptionalValues } });
+        return setting?.DescendantNodes().OfType<LiteralExpressionSyntax>() ?? [];
     }
 }

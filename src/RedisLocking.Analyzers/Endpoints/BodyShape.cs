@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
@@ -24,19 +25,13 @@ internal static class BodyShape
         return true;
     }
 
-    /// <summary>Determines whether the path leads through known properties to a value that isn't a plain object.</summary>
-    public static bool HasValue(ITypeSymbol type, IEnumerable<string> path)
+    /// <summary>Returns the path of the JSON value that is spelled like <paramref name="path"/>, or null if none is known.</summary>
+    /// <remarks>The names are those of the default naming policy, because the application's policy is unknown.</remarks>
+    public static string? CorrectPath(IParameterSymbol body, string path)
     {
-        foreach (var segment in path)
-        {
-            if (!IsPlainObject(type))
-                return false;
-            if (FindMember(type, segment) is not { } member)
-                return false;
-            type = UnwrapNullable(member.Type);
-        }
-
-        return !IsPlainObject(type);
+        var type = UnwrapNullable(body.Type);
+        return PlaceholderCorrection.FindPath(type, PlaceholderCorrection.RemoveParameterName(path, body.Name), GetDeserializedProperties, IsValue)
+            ?? PlaceholderCorrection.FindPath(type, path, GetDeserializedProperties, IsValue);
     }
 
     /// <summary>Returns the JSON names of a plain object's properties, or null if they're unknown.</summary>
@@ -45,9 +40,22 @@ internal static class BodyShape
         if (!IsPlainObject(type))
             return null;
 
-        var names = GetJsonMembers(type).Select(member => member.JsonName ?? ToCamelCase(member.Name));
+        var names = GetJsonMembers(type).Select(member => member.DefaultJsonName);
         return [.. names.Distinct(StringComparer.Ordinal)];
     }
+
+    private static IEnumerable<(string Name, ITypeSymbol Type)> GetDeserializedProperties(ITypeSymbol type) =>
+        from member in IsPlainObject(type) ? GetJsonMembers(type) : []
+        where member.IsDeserialized
+        select (member.DefaultJsonName, UnwrapNullable(member.Type));
+
+    // A placeholder that refers to a list locks each element.
+    private static bool IsValue(ITypeSymbol type) =>
+        HandlerInputs.IsSimple(type)
+        || (type is INamedTypeSymbol { TypeArguments: [var element] } && IsCollection(type) && HandlerInputs.IsSimple(element));
+
+    private static bool IsCollection(ITypeSymbol type) =>
+        type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable);
 
     private static JsonMember? FindMember(ITypeSymbol type, string segment) => GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
 
@@ -59,11 +67,10 @@ internal static class BodyShape
         if (type is not INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None })
             return false;
 
-        var isCollection = type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable);
         var isFrameworkType = type.ContainingNamespace?.ToDisplayString().StartsWith("System", StringComparison.Ordinal) is true;
 
         // The JSON of a collection, a framework type or a type with a serializer attribute might not correspond to its members.
-        if (isCollection || isFrameworkType || type.GetAttributes().Any(IsJsonAttribute))
+        if (IsCollection(type) || isFrameworkType || type.GetAttributes().Any(IsJsonAttribute))
             return false;
 
         return GetJsonMembers(type).Any() && !HasCustomSerializedMember(type);
@@ -82,7 +89,7 @@ internal static class BodyShape
         foreach (var member in GetTypeHierarchy(type).SelectMany(owner => owner.GetMembers()))
         {
             if (FindSerializedType(member) is { } memberType)
-                yield return new JsonMember(member.Name, FindJsonName(member), memberType);
+                yield return new JsonMember(member.Name, FindJsonName(member), memberType, IsDeserialized(member));
         }
     }
 
@@ -94,6 +101,19 @@ internal static class BodyShape
         IFieldSymbol { IsStatic: false, IsImplicitlyDeclared: false, DeclaredAccessibility: Accessibility.Public } field => field.Type,
         _ => null,
     };
+
+    // By default, the serializer ignores fields. A property without a setter is deserialized only if a constructor has a parameter for it.
+    private static bool IsDeserialized(ISymbol member)
+    {
+        if (member is not IPropertySymbol { DeclaredAccessibility: Accessibility.Public } property)
+            return false;
+        if (property.GetAttributes().Any(attribute => attribute is { AttributeClass.Name: "JsonIgnoreAttribute", NamedArguments.IsEmpty: true }))
+            return false;
+
+        var parameters = property.ContainingType.InstanceConstructors.SelectMany(constructor => constructor.Parameters);
+        return property.SetMethod is { DeclaredAccessibility: Accessibility.Public }
+            || parameters.Any(parameter => parameter.Name.Equals(property.Name, StringComparison.OrdinalIgnoreCase));
+    }
 
     private static string? FindJsonName(ISymbol member)
     {
@@ -116,5 +136,8 @@ internal static class BodyShape
     }
 
     /// <summary>Represents a serialized property or field. <c>JsonName</c> is null unless an attribute specifies the name.</summary>
-    private sealed record JsonMember(string Name, string? JsonName, ITypeSymbol Type);
+    private sealed record JsonMember(string Name, string? JsonName, ITypeSymbol Type, bool IsDeserialized)
+    {
+        public string DefaultJsonName => JsonName ?? ToCamelCase(Name);
+    }
 }

@@ -14,84 +14,97 @@ internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? 
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
 
     /// <summary>Returns the error in the placeholder, or null if a request might provide its value.</summary>
-    public PlaceholderError? Validate(LockPlaceholder placeholder)
+    public PlaceholderError? Validate(LockPlaceholder placeholder) => Validate(placeholder.Source, placeholder.Path);
+
+    private PlaceholderError? Validate(string? source, string path)
     {
-        if (placeholder.Source is null)
-            return ValidateRouteOrQuery(placeholder);
+        if (source is null)
+            return ValidateRouteOrQuery(path);
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
-        return PlaceholderSources.Find(placeholder.Source) switch
+        return PlaceholderSources.Find(source) switch
         {
-            PlaceholderSource.Route => ValidateRoute(placeholder),
-            PlaceholderSource.Body => ValidateBody(placeholder),
+            PlaceholderSource.Route => ValidateRoute(path),
+            PlaceholderSource.Body => ValidateBody(path),
             PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => null,
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value => null,
-            null => DescribeUnknownSource(placeholder, placeholder.Source),
+            null => DescribeUnknownSource(source, path),
         };
 #pragma warning restore CS8524
     }
 
-    private static PlaceholderError DescribeUnknownSource(LockPlaceholder placeholder, string source)
+    private PlaceholderError DescribeUnknownSource(string source, string path)
     {
-        var closestSource = Spelling.FindClosest(source, PlaceholderSources.Names);
-        var replacement = closestSource is null ? null : PlaceholderError.Rewrite(placeholder, closestSource, placeholder.Path);
+        // In {id:int} or {date:yyyy}, the text before the colon is the parameter.
+        if (GetParameterNames().Contains(source, StringComparer.OrdinalIgnoreCase))
+            return new PlaceholderError("has a route constraint or a format, which placeholders don't support", new(Source: null, source));
+
         return new PlaceholderError(
             $"has the unknown source '{source}'; the sources are {PlaceholderSources.FormatNames()}; without a source, the route is searched, then the query",
-            replacement);
+            CorrectSource(source, path));
     }
 
-    private PlaceholderError? ValidateRoute(LockPlaceholder placeholder)
+    private PlaceholderCorrection? CorrectSource(string source, string path)
     {
-        var handlerMightReadValue = inputs is null || inputs.MightRead(placeholder.Path);
-        var mightBeInRoutePrefix = isAction && handlerMightReadValue;
-        if (route is null || IsInRoute(route.Parameters, placeholder.Path) || mightBeInRoutePrefix)
+        if (Spelling.FindClosest(source, PlaceholderSources.Names) is not { } closest)
             return null;
 
-        var closest = Spelling.FindClosest(placeholder.Path, route.Parameters);
-        return new PlaceholderError(
-            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}",
-            closest is null ? null : PlaceholderError.Rewrite(placeholder, "route", closest));
+        // The path might be wrong too.
+        return Validate(closest, path) is { } error ? error.Correction : new PlaceholderCorrection(closest, path);
     }
 
-    private PlaceholderError? ValidateRouteOrQuery(LockPlaceholder placeholder)
+    private PlaceholderError? ValidateRoute(string path)
+    {
+        var handlerMightReadValue = inputs is null || inputs.MightRead(path);
+        var mightBeInRoutePrefix = isAction && handlerMightReadValue;
+        if (route is null || IsInRoute(route.Parameters, path) || mightBeInRoutePrefix)
+            return null;
+
+        var closest = Spelling.FindClosest(path, route.Parameters);
+        return new PlaceholderError(
+            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}",
+            closest is null ? null : new PlaceholderCorrection("route", closest));
+    }
+
+    private PlaceholderError? ValidateRouteOrQuery(string path)
     {
         if (route is null || inputs is null)
             return null;
-        if (IsInRoute(route.Parameters, placeholder.Path) || inputs.MightRead(placeholder.Path))
+        if (IsInRoute(route.Parameters, path) || inputs.MightRead(path))
             return null;
 
-        var isInBody = inputs.BodyTypes.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
-        var withSource = PlaceholderError.Rewrite(placeholder, isInBody ? "body" : "query", placeholder.Path);
-        var availableNames = route.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase);
-        var closest = Spelling.FindClosest(placeholder.Path, [.. availableNames]);
-        var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, source: null, closest);
-        var advice = isInBody ? $"to read it from the body, use {withSource}" : $"to read it from the query string for the lock only, use {withSource}";
+        var correction = PlaceholderCorrection.FindForEndpoint(path, GetParameterNames(), FindCorrectionInBody(path));
+        var hint = correction is null ? "; to read another value, specify its source, such as 'body:', or 'query:' if only the lock reads it" : "";
         return new PlaceholderError(
-            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}, "
-            + $"and the handler has no query parameter '{placeholder.Path}'; {advice}",
-            replacement);
+            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}, and the handler has no query parameter '{path}'{hint}",
+            correction);
     }
 
-    private PlaceholderError? ValidateBody(LockPlaceholder placeholder)
+    private PlaceholderError? ValidateBody(string path)
     {
-        var path = placeholder.Path.Split('.');
-        if (path.Contains("", StringComparer.Ordinal))
-            return new PlaceholderError("has an empty path segment; use a path such as {body:user.email}");
+        var segments = path.Split('.');
+        if (segments.Contains("", StringComparer.Ordinal))
+            return new PlaceholderError("has an empty path segment", FindCorrectionInBody(path));
 
         // The path can be checked only if all inputs of the handler are known and include a body.
-        if (inputs is null || inputs.HasUnknownInputs || inputs.BodyTypes.Count == 0)
+        if (inputs is null || inputs.HasUnknownInputs || inputs.Bodies.Count == 0)
             return null;
-        if (inputs.BodyTypes.Any(body => BodyShape.MightHave(body, path)))
+        if (inputs.Bodies.Any(body => BodyShape.MightHave(body.Type, segments)))
             return null;
 
-        var descriptions = inputs.BodyTypes.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}");
-        var bodies = string.Join(", and ", descriptions);
-        var canSuggest = path.Length == 1 && inputs.BodyTypes.Count == 1;
-        var closest = canSuggest ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.BodyTypes.First()) ?? []) : null;
+        var descriptions = inputs.Bodies.Select(body => $"{body.Type.Name} {NameList.Format("property", BodyShape.GetNames(body.Type) ?? [])}");
         return new PlaceholderError(
-            $"is not a value that the handler reads from the body: {bodies}",
-            closest is null ? null : PlaceholderError.Rewrite(placeholder, "body", closest));
+            $"is not a value that the handler reads from the body: {string.Join(", and ", descriptions)}", FindCorrectionInBody(path));
     }
+
+    // A parameter that looks like a body might be a service, so the correction must be unambiguous.
+    private PlaceholderCorrection? FindCorrectionInBody(string path)
+    {
+        var paths = inputs?.Bodies.Select(body => BodyShape.CorrectPath(body, path)).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        return paths is [var corrected] ? new PlaceholderCorrection("body", corrected) : null;
+    }
+
+    private string[] GetParameterNames() => [.. (route?.Parameters ?? []).Union(inputs?.Names ?? [], StringComparer.OrdinalIgnoreCase)];
 
     private bool IsInRoute(IReadOnlyCollection<string> parameters, string name) =>
         parameters.Contains(name, StringComparer.OrdinalIgnoreCase)

@@ -12,7 +12,7 @@ internal sealed class HandlerInputs
     private static readonly HashSet<string> NonInputTypes = new(StringComparer.Ordinal) { "CancellationToken", "ClaimsPrincipal" };
 
     private readonly List<string> _names = [];
-    private readonly List<INamedTypeSymbol> _bodyTypes = [];
+    private readonly List<IParameterSymbol> _bodies = [];
 
     public HandlerInputs(IMethodSymbol handler, bool isAction)
     {
@@ -27,10 +27,21 @@ internal sealed class HandlerInputs
     public IReadOnlyCollection<string> Names => _names;
 
     /// <summary>
-    /// Gets the types to which the body might be deserialized. A complex parameter of an action is included only if it has <c>[FromBody]</c>.
+    /// Gets the parameters to which the body might be deserialized. A complex parameter of an action is included only if it has <c>[FromBody]</c>.
     /// Without a <c>[From…]</c> attribute, it sets <see cref="HasUnknownInputs"/> instead.
     /// </summary>
-    public IReadOnlyCollection<INamedTypeSymbol> BodyTypes => _bodyTypes;
+    public IReadOnlyCollection<IParameterSymbol> Bodies => _bodies;
+
+    /// <summary>Determines whether ASP.NET Core can parse the type from the strings in a route or a query string.</summary>
+    public static bool IsSimple(ITypeSymbol type) => type switch
+    {
+        IArrayTypeSymbol array => IsSimple(array.ElementType),
+        INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } => IsSimple(value),
+        { TypeKind: TypeKind.Enum } => true,
+        { SpecialType: not (SpecialType.None or SpecialType.System_Object) } => true,
+        { Name: "Uri" or "StringValues" } => true,
+        _ => HasStaticMethod(type, "TryParse") || type.AllInterfaces.Any(implemented => implemented.Name == "IParsable"),
+    };
 
     public bool MightRead(string name) => HasUnknownInputs || _names.Contains(name, StringComparer.OrdinalIgnoreCase);
 
@@ -43,8 +54,8 @@ internal sealed class HandlerInputs
         {
             case "FromServicesAttribute" or "FromKeyedServicesAttribute" or "FromHeaderAttribute" or "FromFormAttribute":
                 return;
-            case "FromBodyAttribute" when type is INamedTypeSymbol body:
-                _bodyTypes.Add(body);
+            case "FromBodyAttribute" when type is INamedTypeSymbol:
+                _bodies.Add(parameter);
                 return;
             case "FromRouteAttribute" or "FromQueryAttribute" when IsSimple(type):
                 var explicitName = source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string;
@@ -79,22 +90,11 @@ internal sealed class HandlerInputs
         if (type.TypeKind == TypeKind.Interface || NonInputTypes.Contains(type.Name))
             return;
 
-        if (isAction || type is not INamedTypeSymbol body)
+        if (isAction || type is not INamedTypeSymbol)
             HasUnknownInputs = true; // A model binder can fill it from any source.
         else
-            _bodyTypes.Add(body);
+            _bodies.Add(parameter);
     }
-
-    // A simple type is one that ASP.NET Core parses from the strings in a route or a query string.
-    private static bool IsSimple(ITypeSymbol type) => type switch
-    {
-        IArrayTypeSymbol array => IsSimple(array.ElementType),
-        INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } => IsSimple(value),
-        { TypeKind: TypeKind.Enum } => true,
-        { SpecialType: not (SpecialType.None or SpecialType.System_Object) } => true,
-        { Name: "Uri" or "StringValues" } => true,
-        _ => HasStaticMethod(type, "TryParse") || type.AllInterfaces.Any(implemented => implemented.Name == "IParsable"),
-    };
 
     private static bool HasCustomBinding(ITypeSymbol type) =>
         type.TypeKind is TypeKind.TypeParameter or TypeKind.Error or TypeKind.Dynamic

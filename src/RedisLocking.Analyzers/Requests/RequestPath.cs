@@ -2,7 +2,6 @@ using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Projects;
 using RedisLocking.Analyzers.Templates;
 using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Requests;
 
@@ -15,23 +14,17 @@ internal static class RequestPath
         if (PlaceholderSources.IsAvailableToMessages(placeholder.Source))
             return null; // These values come from the HTTP request that sends the message.
         if (placeholder.Source is { } source)
-        {
-            return new PlaceholderError(
-                $"has the source '{source}'; the placeholders of a request are its properties, without a source",
-                PlaceholderError.Rewrite(placeholder, source: null, placeholder.Path));
-        }
+            return CreateSourceError(request, source, placeholder.Path);
 
         ITypeSymbol owner = request;
-        var segments = placeholder.Path.Split('.');
-        for (var index = 0; index < segments.Length; index++)
+        foreach (var segment in placeholder.Path.Split('.'))
         {
             // The type argument of a type parameter is known only when the request is sent.
             if (owner.TypeKind is TypeKind.TypeParameter or TypeKind.Error)
                 return null;
 
-            var properties = GetReadableProperties(owner).ToList();
-            if (properties.Find(property => property.Name == segments[index]) is not { } property)
-                return CreateMissingPropertyError(placeholder, owner, segments, index, properties);
+            if (GetReadableProperties(owner).FirstOrDefault(property => property.Name == segment) is not { } property)
+                return new PlaceholderError($"refers to '{segment}'; {owner.Name} {ListProperties(owner)}", FindCorrection(request, placeholder.Path));
             owner = UnwrapNullable(property.Type);
         }
 
@@ -64,19 +57,22 @@ internal static class RequestPath
         && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
             || named.InheritsAttribute("RedisLocking.LockedAttribute"));
 
-    private static PlaceholderError CreateMissingPropertyError(
-        LockPlaceholder placeholder, ITypeSymbol owner, string[] segments, int index, List<IPropertySymbol> properties)
+    private static PlaceholderError CreateSourceError(ITypeSymbol request, string source, string path)
     {
-        var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
-        var closest = Spelling.FindClosest(segments[index], names);
-        string? replacement = null;
-        if (closest is not null)
-        {
-            var correctedSegments = segments.Select((segment, position) => position == index ? closest : segment);
-            replacement = PlaceholderError.Rewrite(placeholder, source: null, string.Join(".", correctedSegments));
-        }
+        // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
+        var isProperty = GetReadableProperties(request).Any(property => property.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
+        if (isProperty && PlaceholderSources.Find(source) is null)
+            return new PlaceholderError("has a route constraint or a format, which placeholders don't support", FindCorrection(request, source));
 
-        return new PlaceholderError($"refers to '{segments[index]}'; {owner.Name} {NameList.Format("property", names)}", replacement);
+        return new PlaceholderError(
+            $"has the source '{source}'; the placeholders of a request are its properties, without a source", FindCorrection(request, path));
+    }
+
+    private static PlaceholderCorrection? FindCorrection(ITypeSymbol request, string path)
+    {
+        var corrected = PlaceholderCorrection.FindPath(
+            request, path, type => GetReadableProperties(type).Select(property => (property.Name, UnwrapNullable(property.Type))), IsSingleValue);
+        return corrected is null ? null : new PlaceholderCorrection(Source: null, corrected);
     }
 
     private static PlaceholderError CreateNotSingleValueError(ITypeSymbol type)

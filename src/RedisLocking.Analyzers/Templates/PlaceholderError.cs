@@ -1,15 +1,18 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Templates;
 
 namespace RedisLocking.Analyzers.Templates;
 
 /// <summary>Represents an error in a placeholder, and its probable correction if there is one.</summary>
-internal sealed record PlaceholderError(string Description, string? Replacement = null)
+internal sealed record PlaceholderError(string Description, PlaceholderCorrection? Correction = null)
 {
     // The keys of the diagnostic properties that the code fix reads.
     public const string PlaceholderKey = "placeholder";
     public const string ReplacementKey = "replacement";
+    public const string NameKey = "name";
+    public const string ReplacementNameKey = "replacementName";
 
     /// <summary>Reports each invalid placeholder. Templates that can't be parsed are skipped, because RL0001 reports them.</summary>
     public static void Report(IEnumerable<TemplateLiteral> templates, Func<LockPlaceholder, PlaceholderError?> validate, Action<Diagnostic> report)
@@ -27,23 +30,24 @@ internal sealed record PlaceholderError(string Description, string? Replacement 
         }
     }
 
-    /// <summary>Formats the placeholder with a different source and path, and with its original modifiers.</summary>
-    public static string Rewrite(LockPlaceholder placeholder, string? source, string path)
-    {
-        var sourcePrefix = source is null ? "" : $"{source}:";
-        var modifiers = string.Concat(placeholder.Modifiers.Select(modifier => $"|{modifier}"));
-        return $"{{{sourcePrefix}{path}{modifiers}}}";
-    }
-
     private Diagnostic ToDiagnostic(TemplateLiteral template, LockPlaceholder placeholder)
     {
         var properties = ImmutableDictionary<string, string?>.Empty;
-        if (Replacement is not null)
-            properties = properties.Add(PlaceholderKey, placeholder.Text).Add(ReplacementKey, Replacement);
+        var description = Description;
+        if (Correction is not null)
+        {
+            var replacement = Correction.Format(placeholder);
+            description += $"; write {replacement}";
+            properties = properties
+                .Add(PlaceholderKey, placeholder.Text)
+                .Add(ReplacementKey, replacement)
+                .Add(NameKey, PlaceholderCorrection.FormatName(placeholder.Source, placeholder.Path))
+                .Add(ReplacementNameKey, Correction.Name);
+        }
 
         // Clients can send an idempotency key that the handler doesn't read, so an error in a Key is only a suggestion.
         var severity = template.IsIdempotencyKey ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
         var subject = $"The placeholder {placeholder.Text} of the lock template '{template.Text}'";
-        return Diagnostic.Create(Rules.UnknownPlaceholder, template.Location, severity, additionalLocations: null, properties, subject, Description);
+        return Diagnostic.Create(Rules.UnknownPlaceholder, template.Location, severity, additionalLocations: null, properties, subject, description);
     }
 }

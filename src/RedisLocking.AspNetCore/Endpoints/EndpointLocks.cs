@@ -73,15 +73,21 @@ internal sealed class EndpointLocks
         if (unmatchedValue?.Placeholder is not { } unknown)
             return;
 
-        var bodyFormat = unknown.Source is "form" ? "form" : "JSON";
-        var hint = unknown.Source is null
-            ? $"For a value in the JSON body, use {{body:{unknown.Path}}}. For a query parameter that only the lock reads, use {{query:{unknown.Path}}}."
-            : $"Use the name that the value has in the {bodyFormat}.";
+        var correction = bindings.FindCorrection(unknown);
+        var hint = correction is null ? $". {GetGeneralHint(unknown)}" : names.Rules.Suggest(unknown, correction);
         throw new FormatException(
-            $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock. {hint} "
+            $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock{hint}. "
             + "If the endpoint needs no lock, use DisableLocking. If the handler reads the value itself, "
             + "set WhenValueIsMissing in [Locked]: Reject returns 400 for a request without it, and Proceed runs such a request without the lock.");
     }
+
+    private static string GetGeneralHint(LockPlaceholder placeholder) => placeholder.Source switch
+    {
+        null => "Use the name of a route or query parameter, or specify a source, such as 'body:' for a value in the JSON body, "
+            + "or 'query:' for a query parameter that only the lock reads",
+        "form" => "Use the name that the value has in the form",
+        _ => "Use the name that the value has in the JSON",
+    };
 
     // Returns the policies that apply to the endpoint, and the policy name for metrics and logs. A policy passed to RequireLock is reported as "own".
     private (LockPolicies Policies, string Name) GetPolicies(Endpoint endpoint, LockedAttribute locked)

@@ -22,7 +22,7 @@ internal sealed class LockNameReader
     /// <exception cref="FormatException">A template is invalid, or has a placeholder that the endpoint's requests can't provide.</exception>
     public LockNameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
     {
-        _templates = [.. templates.Select(LockTemplate.Parse).Select(template => (template, CreateReaders(template, bindings)))];
+        _templates = [.. templates.Select(LockTemplate.Parse).Select(template => (template, CreateReaders(template, bindings, rules)))];
         rules.ValidateOptionalValues(Values.Select(static value => value.Placeholder));
         NormalizationCheck.WarnIfAffected(_templates.Select(static entry => entry.Template), bindings.LoggerFactory);
         Rules = rules;
@@ -110,8 +110,8 @@ internal sealed class LockNameReader
         }
     }
 
-    private static RequestValue[] CreateReaders(LockTemplate template, EndpointBindings bindings) =>
-        [.. template.Placeholders.Select(placeholder => RequestValue.Create(template, placeholder, bindings))];
+    private static RequestValue[] CreateReaders(LockTemplate template, EndpointBindings bindings, ValueRules rules) =>
+        [.. template.Placeholders.Select(placeholder => RequestValue.Create(template, placeholder, bindings, rules))];
 
     private static bool MayHaveBody(HttpContext context) =>
         FormBody.IsForm(context.Request)

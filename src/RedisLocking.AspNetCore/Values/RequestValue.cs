@@ -47,7 +47,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
     /// <summary>Creates the reader for a placeholder.</summary>
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
-    public static RequestValue Create(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
+    public static RequestValue Create(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings, ValueRules rules)
     {
         var route = bindings.Route;
         var path = placeholder.Path;
@@ -55,7 +55,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         if (placeholder.Source is null)
         {
             if (bindings.LockedClass is { } request)
-                return new PropertyRequestValue(placeholder, request);
+                return new PropertyRequestValue(placeholder, request, rules);
             return isInRoute ? CreateKeyedValue("route", "query") : CreateKeyedValue("query");
         }
 
@@ -67,10 +67,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
             PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => CreateKeyedValue(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
                 new CallerRequestValue(placeholder, CallerValue.CreateReader(placeholder, bindings.LockingOptions), bindings.IsCheckedAfterMvcFilters),
-            PlaceholderSource.Body when path.Split('.').Contains("") => throw CreateError("whose path has an empty step. Write it as {body:user.email}"),
+            PlaceholderSource.Body when path.Split('.').Contains("") =>
+                throw CreateError("whose path has an empty step" + rules.Suggest(placeholder, bindings.FindCorrection(placeholder))),
             PlaceholderSource.Body => new JsonRequestValue(placeholder, bindings.FindInBody(path), new JsonValueReader(placeholder, bindings.Json)),
             null when route?.GetParameter(placeholder.Source) is not null =>
-                throw CreateError($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
+                throw CreateError("but placeholders don't have route constraints" + rules.Suggest(placeholder, CorrectConstraint(placeholder.Source))),
             null => throw CreateError(
                 $"whose source '{placeholder.Source}' is unknown; the sources are {PlaceholderSources.FormatNames()}; "
                 + "without a source, the route is searched first, then the query"),
@@ -79,6 +80,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
         KeyedRequestValue CreateKeyedValue(params string[] sources) =>
             new(placeholder, [.. sources.Select(source => new ValueLocation(source, path))], bindings.Find(path, sources), bindings.IsMvc);
+
+        PlaceholderCorrection? CorrectConstraint(string parameter) =>
+            bindings.LockedClass is { } lockedClass ? PropertyRequestValue.FindCorrection(lockedClass, parameter) : new(Source: null, parameter);
 
         FormatException CreateError(string problem) => new($"The lock template '{template}' has the placeholder {placeholder}, {problem}.");
     }
@@ -214,11 +218,13 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
     /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "FastEndpoints binds the same properties.")]
-    private sealed class PropertyRequestValue(LockPlaceholder placeholder, Type request) : RequestValue(placeholder, HandlerValue.Unknown)
+    private sealed class PropertyRequestValue(LockPlaceholder placeholder, Type request, ValueRules rules) : RequestValue(placeholder, HandlerValue.Unknown)
     {
-        private readonly PlaceholderPath _path = new(request, placeholder);
+        private readonly PlaceholderPath _path = new(request, placeholder, rules);
 
         public override bool IsChecked => true;
+
+        public static PlaceholderCorrection? FindCorrection(Type request, string path) => PlaceholderPath.FindCorrection(request, path);
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body) => default;
 

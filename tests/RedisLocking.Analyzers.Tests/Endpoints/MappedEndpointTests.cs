@@ -15,8 +15,8 @@ public sealed class MappedEndpointTests
     [InlineData(
         """app.MapPost("/orders/{id}", [Locked({|RL0002:"order:{orderId}"|})] (string id) => id);""",
         "has no value: the route '/orders/{id}' has the parameter id, and the handler has no query parameter 'orderId'; "
-        + "to read it from the query string for the lock only, use {query:orderId}")]
-    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{id}"|});""", "from the body, use {body:id}")]
+        + "to read another value, specify its source, such as 'body:', or 'query:' if only the lock reads it")]
+    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{id}"|});""", "no query parameter 'id'; write {body:id}")]
     [InlineData(
         """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:amount}"|});""",
         "is not a value that the handler reads from the body: Order has the properties id, number, customer")]
@@ -25,7 +25,7 @@ public sealed class MappedEndpointTests
         "is not a value that the handler reads from the body")]
     [InlineData(
         """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer..name}"|});""",
-        "has an empty path segment; use a path such as {body:user.email}")]
+        "has an empty path segment; write {body:customer.name}")]
     [InlineData(
         """app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""",
         "has the unknown source 'rout'; the sources are route, query, header, cookie, claim, value, form and body")]
@@ -118,13 +118,31 @@ public sealed class MappedEndpointTests
     [InlineData("\"order:{route:idd}\"", "\"order:{route:id}\"")]
     [InlineData("\"order:{idd|trim}\"", "\"order:{id|trim}\"")]
     [InlineData("\"order:{rout:id}\"", "\"order:{route:id}\"")]
-    [InlineData("\"order:{customer}\"", "\"order:{query:customer}\"")]
+    [InlineData("\"order:{id:int|trim}\"", "\"order:{id|trim}\"")]
+    [InlineData("\"order:{bdy:numbr}\"", "\"order:{body:number}\"")]
+    [InlineData("\"order:{order.Customer.Name|lower}\"", "\"order:{body:customer.name|lower}\"")]
     [InlineData("\"order:{number}\"", "\"order:{body:number}\"")]
     [InlineData("\"order:{body:numbr}\"", "\"order:{body:number}\"")]
     public Task Code_fix_corrects_an_endpoint_placeholder(string template, string expected)
     {
         const string map = """app.MapPost("/orders/{id}", (string id, Order order) => id).RequireLock(""";
         return Verify.CodeFixAsync(CreateApplication(map + "{|RL0002:" + template + "|});"), CreateApplication(map + expected + ");"));
+    }
+
+    [Theory]
+    [InlineData("{customer}")]
+    [InlineData("{orderId}")]
+    [InlineData("{rout:line}")]
+    public Task No_code_fix_is_offered_if_the_endpoint_has_no_matching_value(string placeholder) => Verify.NoCodeFixAsync(
+        CreateApplication($$"""app.MapPost("/orders/{id}", (string id, Order order) => id).RequireLock({|RL0002:"order:{{placeholder}}"|});"""));
+
+    [Fact]
+    public Task Code_fix_also_corrects_the_optional_values_of_an_endpoint()
+    {
+        const string map = """app.MapPost("/orders", (Order order) => 1).RequireLock""";
+        return Verify.CodeFixAsync(
+            CreateApplication(map + """(new LockedAttribute({|RL0002:"order:{number}"|}) { OptionalValues = ["number"] });"""),
+            CreateApplication(map + """(new LockedAttribute("order:{body:number}") { OptionalValues = ["body:number"] });"""));
     }
 
     private static string CreateApplication(string statements) =>

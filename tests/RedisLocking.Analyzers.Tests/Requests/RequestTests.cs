@@ -77,12 +77,23 @@ public sealed class RequestTests
     [InlineData("\"pay:{id|trim}\"", "\"pay:{Id|trim}\"")]
     [InlineData("\"pay:{User.Emial}\"", "\"pay:{User.Email}\"")]
     [InlineData("\"pay:{body:Id}\"", "\"pay:{Id}\"")]
+    [InlineData("\"pay:{body:user.name|trim|lower}\"", "\"pay:{User.Name|trim|lower}\"")]
+    [InlineData("\"pay:{id:int}\"", "\"pay:{Id}\"")]
     [InlineData("@\"\"\"pay\"\":{notes}\"", "@\"\"\"pay\"\":{Note}\"")]
     public Task Code_fix_corrects_a_request_placeholder(string template, string expected) =>
         Verify.CodeFixAsync(CreateRequest($"[Locked({{|RL0002:{template}|}})]"), CreateRequest($"[Locked({expected})]"));
 
     [Fact]
-    public Task No_code_fix_is_offered_if_no_property_has_a_similar_name() => Verify.NoCodeFixAsync(CreateRequest("[Locked({|RL0002:\"pay:{Amount}\"|})]"));
+    public Task Code_fix_also_corrects_the_optional_values_of_a_request() => Verify.CodeFixAsync(
+        CreateRequest("""[Locked({|RL0002:"pay:{note|trim}"|}, Policy = "note", OptionalValues = ["note"])]"""),
+        CreateRequest("""[Locked("pay:{Note|trim}", Policy = "note", OptionalValues = ["Note"])]"""));
+
+    [Theory]
+    [InlineData("{Amount}")]
+    [InlineData("{header:Tenant}")]
+    [InlineData("{user}")]
+    public Task No_code_fix_is_offered_if_no_single_value_has_a_similar_name(string placeholder) =>
+        Verify.NoCodeFixAsync(CreateRequest($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]"""));
 
     private static string CreateRequest(string attribute) =>
         $$"""

@@ -13,10 +13,10 @@ public sealed class LockAdviceTests
     private static readonly Delegate Handler = (int id, int key, Order order) => "ran";
 
     [Theory]
-    [InlineData("use {body:number}", "{number}", "{body:number}")]
+    [InlineData("Write {body:number}", "{number}", "{body:number}")]
     [InlineData("Use the name that the value has in the JSON", "{body:no}", "{body:number}")]
     [InlineData("has no parameter of that name", "{route:order}", "{route:id}")]
-    [InlineData("Write it as {body:user.email}", "{body:.number}", "{body:number}")]
+    [InlineData("Write {body:number}", "{body:.number}", "{body:number}")]
     [InlineData("Write {id}", "{id:int}", "{id}")]
     [InlineData("the sources are", "{qery:key}", "{query:key}")]
     [InlineData("Check their spelling", "{query:kye}", "{query:key}")]
@@ -25,7 +25,7 @@ public sealed class LockAdviceTests
         ChangeLock(advice, new($"order:{wrong}"), new($"order:{corrected}")).ShouldLockAsync();
 
     [Theory]
-    [InlineData("use {query:key}", "{key|trim}")]
+    [InlineData("'query:' for a query parameter that only the lock reads", "{key|trim}")]
     [InlineData("add the trim modifier", "{query:key}")]
     public Task Query_value_that_only_the_lock_reads_acquires_the_lock(string advice, string wrong) =>
         ChangeLock(advice, new($"order:{wrong}"), new("order:{query:key|trim}"), () => "ran").ShouldLockAsync();

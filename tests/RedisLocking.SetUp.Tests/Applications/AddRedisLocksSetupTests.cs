@@ -134,7 +134,7 @@ public sealed class AddRedisLocksSetupTests
 
     [Theory]
     [InlineData("{body:emial}", "{body:emial} does not match any input")]
-    [InlineData("{email}", "For a value in the JSON body, use {body:email}")]
+    [InlineData("{email}", "Write {body:email}")]
     [InlineData("{form:email}", "{form:email} does not match any input")]
     [InlineData("{value:basket}", """options.AddValue("basket", context => …)""")]
     public Task Startup_fails_if_a_placeholder_can_never_have_a_value(string placeholder, string expectedError) => (Shop with

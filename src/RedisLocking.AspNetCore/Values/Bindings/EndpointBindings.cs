@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Core.Attributes.Policies;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;
@@ -76,6 +77,10 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private bool IsFastEndpoint => FastEndpoint.Find(endpoint) is not null;
 
+    private bool IsOtherSerializer => IsMvc && !GetOptions<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
+
+    private HandlerInput? Body => Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false });
+
     private JsonSerializerOptions MinimalJson => GetOptions<MinimalJsonOptions>().SerializerOptions;
 
     // The inputs of a plain RequestDelegate, such as one that a framework maps in a locked group, are unknown. In contrast, a handler method without
@@ -101,17 +106,24 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         };
     }
 
+    /// <summary>Returns the value of the handler that an invalid placeholder probably refers to, or null if none is known.</summary>
+    public PlaceholderCorrection? FindCorrection(LockPlaceholder placeholder) => placeholder.Source switch
+    {
+        null => PlaceholderCorrection.FindForEndpoint(placeholder.Path, GetParameterNames(), FindCorrectionInBody(placeholder.Path)),
+        "body" => FindCorrectionInBody(placeholder.Path),
+        _ => null,
+    };
+
     /// <summary>Determines whether the route might have the value. That's always the case if the route is unknown until a request arrives.</summary>
     public bool IsInRoute(string name) => Route is null || Route.GetParameter(name) is not null || Route.RequiredValues.ContainsKey(name);
 
     /// <summary>Determines how the handler receives the value at a path in the JSON body.</summary>
     public HandlerValue FindInBody(string path)
     {
-        if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
+        if (Body is not { } body)
             return HandlerValue.Unknown;
 
-        var isOtherSerializer = IsMvc && !GetOptions<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
-        var found = new JsonBindings(Json, isOtherSerializer).Find(body, path);
+        var found = new JsonBindings(Json, IsOtherSerializer).Find(body, path);
         if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
             return found;
 
@@ -169,6 +181,24 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
         // Without the check after model binding, the bound values can't be read.
         return [.. inputs.Select(static input => input with { Read = null })];
+    }
+
+    private PlaceholderCorrection? FindCorrectionInBody(string path)
+    {
+        if (Body is not { } body)
+            return null;
+
+        var json = new JsonBindings(Json, IsOtherSerializer);
+        var corrected = json.CorrectPath(body, PlaceholderCorrection.RemoveParameterName(path, body.Name)) ?? json.CorrectPath(body, path);
+        return corrected is null ? null : new PlaceholderCorrection("body", corrected);
+    }
+
+    // An input without a binding, such as a model, isn't a single value.
+    private string[] GetParameterNames()
+    {
+        var routeNames = Route?.Parameters.Select(static parameter => parameter.Name) ?? [];
+        var queryNames = _inputs.Select(static input => input.Name).Where(name => Find(name, "query").Binding is not null);
+        return [.. routeNames.Union(queryNames, StringComparer.OrdinalIgnoreCase)];
     }
 
     private bool HasInput(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);

@@ -94,7 +94,7 @@ internal static class HandlerInputs
         if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } bodyType)
         {
             var bodyArgument = arguments.Find(candidate => candidate.Type == bodyType);
-            yield return new HandlerInput(Name: "", bodyType, Source: "body") { Read = bodyArgument?.Read };
+            yield return new HandlerInput(bodyArgument?.Name ?? "", bodyType, Source: "body") { Read = bodyArgument?.Read };
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -23,6 +24,25 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         {
             return HandlerValue.Unknown; // System.Text.Json has no valid contract for a type on the path.
         }
+    }
+
+    /// <summary>Returns the path of the JSON value that is spelled like <paramref name="path"/>, or null if none is known.</summary>
+    public string? CorrectPath(HandlerInput body, string path)
+    {
+        if (isOtherSerializer)
+            return null;
+
+        try
+        {
+            var corrected = PlaceholderCorrection.FindPath(body.Type, path, GetDeserializedProperties, type => !IsObject(type));
+            return corrected is not null && Find(body, corrected).Binding is { } binding && binding != Binding.NotInModel ? corrected : null;
+        }
+        catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
+        {
+            return null; // System.Text.Json has no valid contract for a type on the path.
+        }
+
+        bool IsObject(Type type) => _json.GetTypeInfo(type).Kind is JsonTypeInfoKind.Object;
     }
 
     // Every serializer reads a GUID or a number in the same way.
@@ -92,6 +112,12 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static candidate => candidate.IsExtensionData);
         return mayHaveUnknownProperties ? HandlerValue.Unknown : HandlerValue.Unknown with { Binding = Binding.NotInModel };
     }
+
+    // Omits the properties that never receive a value from the JSON, such as those with [JsonIgnore].
+    private IEnumerable<(string Name, Type Type)> GetDeserializedProperties(Type type) =>
+        from property in GetPropertiesIncludingDerived(_json.GetTypeInfo(type))
+        where property.Set is not null || (property.Get is not null && property.AssociatedParameter is not null)
+        select (property.Name, Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
 
     private List<JsonPropertyInfo> GetPropertiesIncludingDerived(JsonTypeInfo contract)
     {

@@ -20,16 +20,18 @@ internal sealed record LockedMessage
     // The property paths of each template's placeholders. An element is null if the value comes from the HTTP request.
     private readonly PlaceholderPath?[][] _paths;
 
-    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates)
+    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates, ValueRules rules)
     {
         Type = type;
         Policy = policy;
         ShareHeld = shareHeld;
         Fenced = fenced;
         Templates = templates;
+        Rules = rules;
         _paths = [.. templates.Select(template => template.Placeholders.Select(CreatePath).ToArray())];
 
-        PlaceholderPath? CreatePath(LockPlaceholder placeholder) => HttpCaller.ProvidesValue(placeholder) ? null : new PlaceholderPath(type, placeholder);
+        PlaceholderPath? CreatePath(LockPlaceholder placeholder) =>
+            HttpCaller.ProvidesValue(placeholder) ? null : new PlaceholderPath(type, placeholder, rules);
     }
 
     public Type Type { get; private init; }
@@ -38,7 +40,7 @@ internal sealed record LockedMessage
 
     public bool ShareHeld { get; }
 
-    public ValueRules Rules { get; private init; }
+    public ValueRules Rules { get; }
 
     /// <summary>Gets the fencing attribute, or null if the message doesn't have its own transaction.</summary>
     public IFencedWork? Fenced { get; private init; }
@@ -86,7 +88,7 @@ internal sealed record LockedMessage
         if (type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is not { } inner)
             return false;
 
-        var declaredType = PlaceholderPath.GetProperty(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType;
+        var declaredType = PlaceholderPath.GetProperty(type, inner, nameof(LockedAttribute.Inner)).PropertyType;
         var innerType = Nullable.GetUnderlyingType(declaredType) ?? declaredType;
         if (innerType.HasLock())
             return false;
@@ -184,7 +186,7 @@ internal sealed record LockedMessage
             var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
             var rules = new ValueRules(policy.WhenValueIsMissing, policies is { AcceptAnyValue: true }) { OptionalValues = attribute.OptionalValues };
             rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
-            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
+            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates, rules);
         }
         catch (Exception error) when (error is FormatException or ArgumentException)
         {
@@ -199,8 +201,8 @@ internal sealed record LockedMessage
         if (!hasOnlyInner || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
             throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
 
-        var property = PlaceholderPath.GetProperty(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
-        return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
+        var property = PlaceholderPath.GetProperty(type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
+        return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: [], rules: default) { Inner = property };
     }
 
     /// <summary>Returns the type's fencing attribute, or null if it has none. Throws if the attribute can't be used with the policy.</summary>

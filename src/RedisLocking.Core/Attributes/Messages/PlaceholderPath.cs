@@ -26,34 +26,43 @@ internal sealed class PlaceholderPath
 
     /// <summary>Resolves the path of the placeholder to the property getters of the message type.</summary>
     /// <exception cref="LockedMessageException">The path doesn't exist, or doesn't refer to a scalar value.</exception>
-    public PlaceholderPath(Type message, LockPlaceholder placeholder)
+    public PlaceholderPath(Type message, LockPlaceholder placeholder, ValueRules rules)
     {
         if (placeholder.Source is not null)
-            throw new LockedMessageException(message, DescribeInvalidSource(message, placeholder));
+            throw new LockedMessageException(message, DescribeInvalidSource(message, placeholder, rules));
 
         var type = message;
         foreach (var name in placeholder.Path.Split('.'))
         {
-            var property = GetProperty(message, type, name, placeholder.Text);
+            if (FindProperty(type, name) is not { } property)
+            {
+                var suggestion = rules.Suggest(placeholder, FindCorrection(message, placeholder.Path));
+                throw new LockedMessageException(message, DescribeMissingProperty(type, name, placeholder.Text) + suggestion);
+            }
+
             _getters.Add(MethodInvoker.Create(property.GetMethod!));
-            type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+            type = GetValueType(property);
         }
 
         _isFormattable = type.IsAssignableTo(typeof(IFormattable));
         _hasCanonicalForm = TypesWithCanonicalForm.Contains(type);
         _format = DateTypes.Contains(type) ? "O" : null;
-        if (type.IsByRefLike || !ValueText.HasCustomFormat(type))
+        if (!IsSingleValue(type))
             throw new LockedMessageException(message, DescribeInvalidType(type, placeholder));
     }
 
-    /// <summary>
-    /// Gets a readable public property of <paramref name="type"/>. <paramref name="message"/> and <paramref name="referencedBy"/> are used only in the
-    /// error message.
-    /// </summary>
-    /// <exception cref="LockedMessageException">The type has no such property.</exception>
-    public static PropertyInfo GetProperty(Type message, Type type, string name, string referencedBy) =>
-        GetReadableProperties(type).FirstOrDefault(property => property.Name == name)
-        ?? throw new LockedMessageException(message, $"{referencedBy} refers to '{name}'; {type.Name} has {DescribeProperties(type)}");
+    /// <summary>Gets a readable public property of a message. <paramref name="referencedBy"/> is used only in the error message.</summary>
+    /// <exception cref="LockedMessageException">The message has no such property.</exception>
+    public static PropertyInfo GetProperty(Type message, string name, string referencedBy) =>
+        FindProperty(message, name) ?? throw new LockedMessageException(message, DescribeMissingProperty(message, name, referencedBy));
+
+    /// <summary>Returns the valid path that is spelled like <paramref name="path"/>, or null if the message has none.</summary>
+    public static PlaceholderCorrection? FindCorrection(Type message, string path)
+    {
+        var corrected = PlaceholderCorrection.FindPath(
+            message, path, static type => GetReadableProperties(type).Select(static property => (property.Name, GetValueType(property))), IsSingleValue);
+        return corrected is null ? null : new PlaceholderCorrection(Source: null, corrected);
+    }
 
     /// <summary>Reads the value from the message. The value is missing if any property on the path is null.</summary>
     public PlaceholderValue Read(object message)
@@ -73,25 +82,40 @@ internal sealed class PlaceholderPath
         return new PlaceholderValue(canonicalText, legacyText);
     }
 
+    private static PropertyInfo? FindProperty(Type type, string name) => GetReadableProperties(type).FirstOrDefault(property => property.Name == name);
+
+    private static Type GetValueType(PropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+
+    private static bool IsSingleValue(Type type) => !type.IsByRefLike && ValueText.HasCustomFormat(type);
+
+    private static string DescribeMissingProperty(Type type, string name, string referencedBy) =>
+        $"{referencedBy} refers to '{name}'; {type.Name} has {DescribeProperties(type)}";
+
     private static string DescribeInvalidType(Type type, LockPlaceholder placeholder)
     {
+        var example = new PlaceholderCorrection(Source: null, $"{placeholder.Path}.…").Format(placeholder);
+
         // A property of a collection, such as Count, doesn't identify its elements.
         var remedy = type.IsAssignableTo(typeof(IEnumerable))
             ? "to lock each element, remove this template and pass the distinct names to ILockProvider.AllOf in the handler"
-            : $"specify one of its properties, as in {{{placeholder.Path}.…}}. {type.Name} has {DescribeProperties(type)}";
+            : $"specify one of its properties, as in {example}. {type.Name} has {DescribeProperties(type)}";
         return $"{placeholder} is a {type.Name}, which is not a single value; {remedy}";
     }
 
-    private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder)
+    private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder, ValueRules rules)
     {
         // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
         var source = placeholder.Source;
         var property = GetReadableProperties(message).FirstOrDefault(candidate => candidate.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
         if (property is not null && PlaceholderSources.Find(source) is null)
-            return $"{placeholder} has a route constraint or a format, which placeholders don't support. Write {{{property.Name}}}";
+        {
+            return $"{placeholder} has a route constraint or a format, which placeholders don't support"
+                + rules.Suggest(placeholder, FindCorrection(message, property.Name));
+        }
 
-        return $"{placeholder} has the source '{source}'; a placeholder that reads a property of the request must not have a source. "
-            + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
+        return $"{placeholder} has the source '{source}'; a placeholder that reads a property of the request must not have a source"
+            + rules.Suggest(placeholder, FindCorrection(message, placeholder.Path))
+            + $". {message.Name} has {DescribeProperties(message)}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
     }
 
     private static string DescribeProperties(Type type)

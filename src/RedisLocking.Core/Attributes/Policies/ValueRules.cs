@@ -28,7 +28,17 @@ internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool 
         }
     }
 
+    /// <summary>Returns the sentence with which an error message suggests a correction, including a leading period. Empty if there's no correction.</summary>
+    public string Suggest(LockPlaceholder placeholder, PlaceholderCorrection? correction)
+    {
+        if (correction is null)
+            return "";
+
+        var suggestion = $". Write {correction.Format(placeholder)}";
+        return IsOptional(placeholder) ? $"{suggestion}, and \"{correction.Name}\" in {nameof(LockedAttribute.OptionalValues)}" : suggestion;
+    }
+
     public LockName Format(LockTemplate template, string?[] texts) => AcceptsAnyValue ? template.FormatAnyValue(texts) : template.Format(texts);
 
-    private static string GetName(LockPlaceholder placeholder) => placeholder.Source is null ? placeholder.Path : $"{placeholder.Source}:{placeholder.Path}";
+    private static string GetName(LockPlaceholder placeholder) => PlaceholderCorrection.FormatName(placeholder.Source, placeholder.Path);
 }
