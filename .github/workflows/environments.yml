@@ -58,7 +58,7 @@ jobs:
       - run: dotnet run --project samples/DuplicateRegistrations
       - run: dotnet new web --output ../Payments
       - run: dotnet run --project eng/LocalFeed ../Payments
-      - run: dotnet tool install RedisLocking.Cli --source ../Payments/local-feed --tool-path tools
+      - run: dotnet tool install RedisLocking.Cli --source artifacts/packages --tool-path tools
       - run: tools/redislock --version
 
   # The chart and docker-compose.yml on kind, with the real base images.

@@ -6,21 +6,24 @@ namespace RedisLocking.LocalFeed;
 /// <summary>Represents the file of a RedisLocking package.</summary>
 internal sealed partial record Package(string Id, string Version, string FullPath)
 {
+    /// <summary>The package of the command-line tool. It's omitted from the feed, because it's larger than all libraries together.</summary>
+    public const string ToolId = "RedisLocking.Cli";
+
     public string FileName => Path.GetFileName(FullPath);
 
-    /// <summary>Returns the packages in a folder, which must be complete. Otherwise, another feed could supply the missing packages.</summary>
+    /// <summary>Returns the library packages in a folder, which must be complete. Otherwise, another feed could supply the missing packages.</summary>
     public static IReadOnlyList<Package> ReadAll(string folder, IEnumerable<string> requiredIds)
     {
         List<Package> packages =
         [
             .. from path in Directory.GetFiles(folder).Order(StringComparer.Ordinal)
                let name = FileNamePattern().Match(Path.GetFileName(path))
-               where name.Success
+               where name.Success && name.Groups["id"].Value != ToolId
                select new Package(name.Groups["id"].Value, name.Groups["version"].Value, path),
         ];
         var missingIds = string.Join(", ", requiredIds.Except(packages.Select(package => package.Id)));
         if (missingIds.Length > 0)
-            throw new InstallException($"'{folder}' must contain the .nupkg files of all packages. These are missing: {missingIds}.");
+            throw new InstallException($"'{folder}' must contain the .nupkg files of all libraries. These are missing: {missingIds}.");
 
         return packages;
     }

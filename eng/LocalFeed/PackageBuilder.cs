@@ -13,13 +13,13 @@ internal static partial class PackageBuilder
     private static readonly string RepositoryRoot =
         typeof(PackageBuilder).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == nameof(RepositoryRoot)).Value!;
 
-    /// <summary>Returns the IDs of all packages. The analyzers have no package of their own.</summary>
+    /// <summary>Returns the IDs of all library packages. The analyzers have no package of their own.</summary>
     public static IEnumerable<string> GetPackageIds()
     {
         var filter = JsonNode.Parse(File.ReadAllText(Path.Combine(RepositoryRoot, SolutionFilter)))!;
         return filter["solution"]!["projects"]!.AsArray().GetValues<string>()
             .Select(project => Path.GetFileNameWithoutExtension(project.Replace('\\', '/')))
-            .Where(name => !name.StartsWith("RedisLocking.Analyzers", StringComparison.Ordinal));
+            .Where(name => name != Package.ToolId && !name.StartsWith("RedisLocking.Analyzers", StringComparison.Ordinal));
     }
 
     /// <summary>Prevents another process from replacing the built packages until the result is disposed.</summary>

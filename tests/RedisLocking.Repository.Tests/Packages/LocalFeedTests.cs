@@ -109,7 +109,21 @@ public sealed class LocalFeedTests : IDisposable
         var error = Should.Throw<InstallException>(() => Package.ReadAll(FeedFolder, PackageBuilder.GetPackageIds()));
 
         var missingIds = error.Message.Split("missing: ")[1].TrimEnd('.').Split(", ");
-        missingIds.ShouldBe(PackedProjects.All.Select(project => project.Name).Except([Id]), ignoreOrder: true);
+        missingIds.ShouldBe(PackedProjects.All.Where(project => !project.IsTool).Select(project => project.Name).Except([Id]), ignoreOrder: true);
+    }
+
+    [Fact]
+    public void Feed_contains_every_library_but_no_tool_and_can_be_the_source_of_another_feed()
+    {
+        var release = _folder.CreateSubdirectory("release").FullName;
+        foreach (var project in PackedProjects.All)
+            File.WriteAllText(Path.Combine(release, $"{project.Name}.1.0.0.nupkg"), "");
+
+        Feed.Install(new FeedConfiguration(_application), Package.ReadAll(release, PackageBuilder.GetPackageIds()), TextWriter.Null);
+
+        var libraries = PackedProjects.All.Where(project => !project.IsTool).Select(project => $"{project.Name}.1.0.0.nupkg").ToList();
+        Directory.GetFiles(FeedFolder, "*.nupkg").Select(Path.GetFileName).ShouldBe(libraries, ignoreOrder: true);
+        Package.ReadAll(FeedFolder, PackageBuilder.GetPackageIds()).Count.ShouldBe(libraries.Count);
     }
 
     [Fact]
