@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
@@ -35,6 +36,25 @@ public sealed class SampleTests(Databases databases)
             .UseSetting("Logging:LogLevel:Default", "None")
             .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(ManyProvidersConfiguration<>))))
             .CreateClient();
+    }
+
+    [Theory]
+    [Tier.System]
+    [InlineData(Provider.Sqlite, "Sqlite")]
+    [InlineData(Provider.PostgreSql, "Postgres")]
+    public async Task ExactlyOnce_sample_logs_no_warning_for_a_request_and_its_retry(Provider provider, string setting)
+    {
+        var database = await databases.NewAsync(provider);
+        string[] settings = ["--ConnectionStrings:Redis=", "--ConnectionStrings:Postgres=", $"--ConnectionStrings:{setting}={database.ConnectionString}"];
+        var command = new Command("dotnet", [typeof(Program).Assembly.Location, "--urls=http://127.0.0.1:0", .. settings]);
+        var (process, address) = await ServerProcess.StartWebAppAsync(command);
+        await using var sample = process;
+        using var http = new HttpClient { BaseAddress = address };
+
+        (await RegisterAsync(http, key: 1)).Status.ShouldBe(HttpStatusCode.Created);
+        (await RegisterAsync(http, key: 1)).Status.ShouldBe(HttpStatusCode.Created);
+
+        (await sample.StopAndFindLibraryWarningsAsync()).ShouldBeEmpty();
     }
 
     private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)

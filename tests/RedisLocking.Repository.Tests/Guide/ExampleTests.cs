@@ -14,6 +14,9 @@ public sealed partial class ExampleTests : IDisposable
 
     private static readonly string[] ExcludedPaths = ["docs/cli.md", "docs/contributing/", "docs/reference/", "docs/service/", "docs/upgrading/"];
 
+    // The applications of these pages must log no warning. Other pages cause faults deliberately, or start no web server.
+    private static readonly string[] PagesWithoutFaults = ["README.md", "docs/web/mediatr.md"];
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-guide-");
 
     public static TheoryData<string> Pages => [.. PagePaths];
@@ -48,6 +51,8 @@ public sealed partial class ExampleTests : IDisposable
         var output = usesPowerShell ? await RunPowerShellAsync(walkthrough.Script) : await RunScriptAsync(walkthrough.Script);
 
         NormalizeTimes(output).ShouldBe(NormalizeTimes(walkthrough.Output));
+        if (PagesWithoutFaults.Contains(page))
+            ConsoleLog.FindLibraryWarnings(await File.ReadAllTextAsync(Path.Combine(_folder.FullName, "server.log"))).ShouldBeEmpty();
     }
 
     private async Task<string> RunPowerShellAsync(string script)

@@ -7,6 +7,7 @@ namespace RedisLocking.TestSupport;
 public static partial class ProcessSignals
 {
     private const int SigQuit = 3;
+    private const int SigTerm = 15;
 
     private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
     private static readonly int SigCont = OperatingSystem.IsMacOS() ? 19 : 18;
@@ -26,6 +27,8 @@ public static partial class ProcessSignals
 
     /// <summary>Requests an immediate exit by sending SIGQUIT.</summary>
     internal static void Quit(int processId) => Send(processId, SigQuit);
+
+    internal static void Terminate(int processId) => Send(processId, SigTerm);
 
     // The state is the first field after the program's name, which is in parentheses.
     private static bool IsStopped(int processId)
