@@ -14,6 +14,8 @@ internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsM
     public static InvalidOperationException CreateMissingException(string name) => new(
         $"RedisLocking has no Redis connection configured: ConnectionStrings:{name} is missing. Set it to a value such as localhost:6379, "
         + $"either in appsettings.json or with the environment variable ConnectionStrings__{name}. "
+        + "To use a connection string with a different name, such as ConnectionStrings:Cache, call AddRedisLocks(\"Cache\"). "
+        + "To use a registered IConnectionMultiplexer, call AddRedisLocks(connectionName: null). "
         + "Without a host, register an IConfiguration, or set options.ConnectionString in AddRedisLocks. "
         + "In a test, call services.AddTestLocking() from the RedisLocking.Testing package.");
 

@@ -41,7 +41,10 @@ public sealed class ServiceCollectionSetupTests
     public async Task Provider_without_a_host_needs_a_connection_string_from_the_configuration_or_the_callback(bool usesConfiguration)
     {
         await using var incomplete = new ServiceCollection().AddRedisLocks().BuildServiceProvider();
-        Should.Throw<InvalidOperationException>(incomplete.GetRequiredService<ILockProvider>).Message.ShouldContain("Without a host, register");
+        var message = Should.Throw<InvalidOperationException>(incomplete.GetRequiredService<ILockProvider>).Message;
+        message.ShouldContain("Without a host, register");
+        message.ShouldContain("AddRedisLocks(\"Cache\")");
+        message.ShouldContain("AddRedisLocks(connectionName: null)");
 
         await using var redis = await RedisServer.StartAsync();
         var address = $"{redis.ConnectionString},connectTimeout=60000";
