@@ -5,7 +5,11 @@ namespace RedisLocking.Leases;
 /// <summary>Represents the reason why a lock entry was lost.</summary>
 internal sealed class LossCause
 {
-    public static readonly LossCause Expired = new(1, LockResults.Expired, "its TTL passed before a renewal was acknowledged");
+    public static readonly LossCause Expired = new(
+        1,
+        LockResults.Expired,
+        "its TTL passed before a renewal was acknowledged (use a TTL that outlasts Redis outages and pauses of the process, such as in a debugger)");
+
     public static readonly LossCause MaxHold = new(2, LockResults.MaxHold, "it was held for its MaxHold, the maximum allowed time");
     public static readonly LossCause Rejected = new(3, LockResults.Refused, "a renewal found that the lock was deleted or acquired by another caller");
     public static readonly LossCause TimedOut = new(4, LockResults.Unavailable, "a call timed out, so another lease might have replaced it");

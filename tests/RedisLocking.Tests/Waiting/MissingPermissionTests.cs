@@ -77,7 +77,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => log.Count("lacks a permission, +mget ") > 0, "the log reports the permission");
         await lease.Lost.WaitForCancellationAsync();
 
-        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "its TTL passed");
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "such as in a debugger");
     }
 
     // A rule such as "+get" allows a command, whereas "+@read" allows a category.
