@@ -59,7 +59,9 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
             promoted = await FindPromotedReplicaAsync(server, service).ConfigureAwait(false);
 
         var primary = promoted ?? ParseEndPoint(fields["ip"], fields["port"]);
-        var epoch = long.Parse(fields["config-epoch"], CultureInfo.InvariantCulture);
+
+        // The discovery service of Redis Software has the Sentinel API, but no epochs.
+        var epoch = long.Parse(fields.GetValueOrDefault("config-epoch", "0"), CultureInfo.InvariantCulture);
         return new SentinelReply(primary, epoch, isChanging, IsPromoting: promoted is not null);
     }
 

@@ -55,6 +55,8 @@ internal static class SentinelCheck
                 "Check the Sentinel's network access and credentials. In Kubernetes, a pod can reach its own Service only if hairpin traffic is enabled.");
         }
 
+        if (!service.ContainsKey("down-after-milliseconds"))
+            return Verdict.Unknown("The Sentinel does not report when a failover starts.", "Use a TTL that is longer than a failover takes.");
         if (downAfter > MaxDownAfter)
         {
             return Verdict.Warning(

@@ -58,6 +58,7 @@ public sealed class VerdictTests
     [InlineData("num-other-sentinels:2 quorum:2 down-after-milliseconds:5000", "Ok")]
     [InlineData("num-other-sentinels:2 quorum:2 down-after-milliseconds:30000", "Warning")]
     [InlineData("num-other-sentinels:0 quorum:2 down-after-milliseconds:5000", "Warning")]
+    [InlineData("num-other-sentinels:0", "Unknown")]
     public void Sentinel_status_depends_on_the_quorum_and_failover_delay(string fields, string status) =>
         SentinelCheck.Check(Node.ParsePairs(fields.Split(' '), ':'), unreachable: []).Status.ToString().ShouldBe(status);
 

@@ -59,6 +59,20 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task Failover_is_followed_if_the_Sentinel_reports_no_epoch()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        await using var sentinel = ReplyEdits.StartProxy(redis.Sentinels[0].Port, ("config-epoch", "unknown-name"));
+        await using var locks = Topology.Open($"{sentinel.Endpoint},serviceName={RedisWithSentinels.ServiceName}");
+        await using var before = await locks.Mutex("before").AcquireAsync(LongWait);
+
+        await redis.FailoverAsync();
+
+        await using var after = await locks.Mutex("after").AcquireAsync(LongWait);
+        (await redis.Primary.CliAsync("EXISTS", "locks:{after}")).Number.ShouldBe(1);
+    }
+
     private static async Task<string> GetFailureMessageAsync(string connectionString)
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions
