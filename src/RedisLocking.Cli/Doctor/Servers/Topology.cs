@@ -15,6 +15,11 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
     public const string Cluster = "cluster";
     public const string Sharded = "sharded";
 
+    /// <summary>The advice for Cluster nodes that don't respond.</summary>
+    public const string AnnouncedAddressAdvice =
+        "Clients connect to the addresses that the Cluster nodes announce. In Docker or behind NAT, set cluster-announce-ip and cluster-announce-port "
+        + "on each node to an address that clients can reach.";
+
     /// <summary>Gets the number of Redis Cluster hash slots that no primary serves.</summary>
     public int UnservedSlots { get; private init; }
 
@@ -37,9 +42,19 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
             topology = await DiscoverPrimaryAsync(client, servers);
 
         if (topology.Primaries.Count == 0)
-            throw CommandException.Unavailable("Redis could not be examined: no primary responds.");
+            throw CommandException.Unavailable($"Redis could not be examined: {topology.DescribeMissingPrimary()}");
 
         return topology;
+    }
+
+    private string DescribeMissingPrimary()
+    {
+        var unresponsive = Nodes.Where(node => !node.IsResponding).Select(node => node.Address).ToList();
+        if (unresponsive.Count == 0)
+            return "no primary responds.";
+
+        var description = $"no primary responds. No response from {string.Join(", ", unresponsive)}.";
+        return Setup == Cluster ? $"{description} {AnnouncedAddressAdvice}" : description;
     }
 
     private static async Task<Topology> DiscoverClusterAsync(DoctorClient client, IServer[] servers)

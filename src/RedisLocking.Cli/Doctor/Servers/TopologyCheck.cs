@@ -17,10 +17,12 @@ internal static class TopologyCheck
 
         var unresponsive = topology.Nodes.Where(node => !node.IsResponding).ToList();
         var unresponsiveSummary = $"{setup} No response from {string.Join(", ", unresponsive.Select(node => node.Address))}.";
-        const string ConnectivityAdvice =
+        var connectivityAdvice =
             "Check that these servers are running, and that this machine can reach them and log in. The user needs +@connection on each of them.";
+        if (topology.Setup == Topology.Cluster)
+            connectivityAdvice += $" {Topology.AnnouncedAddressAdvice}";
         if (unresponsive.Exists(node => node.IsPrimary))
-            return Verdict.Failed(unresponsiveSummary, ConnectivityAdvice);
+            return Verdict.Failed(unresponsiveSummary, connectivityAdvice);
         if (topology.UnservedSlots > 0)
         {
             var slots = Sentence.FormatCount(topology.UnservedSlots, "hash slot", "hash slots");
@@ -35,7 +37,7 @@ internal static class TopologyCheck
                 "Specify one primary and its replicas. For independent servers, use the library's Quorum option.");
         }
 
-        return unresponsive.Count > 0 ? Verdict.Warning(unresponsiveSummary, ConnectivityAdvice) : Verdict.Ok(setup);
+        return unresponsive.Count > 0 ? Verdict.Warning(unresponsiveSummary, connectivityAdvice) : Verdict.Ok(setup);
     }
 
     // Compare the run IDs, because two addresses can refer to the same server.

@@ -65,6 +65,22 @@ public sealed class MultipleServersTests
     }
 
     [Fact]
+    public async Task Doctor_lists_the_announced_addresses_of_a_Cluster_if_it_cannot_reach_them()
+    {
+        await using var redis = await RedisCluster.StartAsync(primaries: 1, withReplicas: false, nodeTimeout: TestTimeouts.LongOperation);
+        var node = redis.Nodes[0];
+        await using var announced = TcpProxy.Start(node.Port);
+        await announced.RefuseConnectionsAsync();
+        await node.CliAsync("CONFIG", "SET", "cluster-announce-ip", "127.0.0.1");
+        await node.CliAsync("CONFIG", "SET", "cluster-announce-port", announced.Port.ToString(CultureInfo.InvariantCulture));
+
+        var message = await DoctorRunner.ShouldBeUnavailableAsync(node.Endpoint);
+
+        message.ShouldContain($"No response from {announced.Endpoint}.");
+        message.ShouldContain("cluster-announce-ip");
+    }
+
+    [Fact]
     public async Task Doctor_examines_every_cluster_primary()
     {
         await using var redis = await RedisCluster.StartAsync();
