@@ -81,9 +81,10 @@ internal static class ClientOptions
         foreach (var endPoint in endPoints)
             copy.EndPoints.Add(endPoint);
 
-        // The copy connects directly to the specified servers, so it needs neither Sentinels nor a tiebreaker key to select a primary.
+        // The copy connects directly to the specified servers. Among multiple servers, it must select the same primary as the main client.
         copy.ServiceName = null;
-        copy.TieBreaker = "";
+        if (endPoints.Length == 1)
+            copy.TieBreaker = "";
         return copy;
     }
 
