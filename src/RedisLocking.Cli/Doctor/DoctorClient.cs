@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Administration;
+using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
@@ -42,7 +43,10 @@ internal sealed class DoctorClient : IAsyncDisposable
     public ConfigurationOptions Options => _factory.Options;
 
     /// <summary>Gets the name of the Redis user.</summary>
-    public string User => Options.User is { Length: > 0 } user ? user : "default";
+    public string User => GetUserName(Options);
+
+    /// <summary>Gets the name of the user on the Sentinels.</summary>
+    public string SentinelUser => GetUserName(SentinelLogin.Apply(Options));
 
     /// <summary>Gets a value indicating whether the keys of a call must be in one hash slot. It's known after the first reply.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
@@ -159,6 +163,8 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     /// <summary>Determines whether the server replied with an error, or the connection string disables the command.</summary>
     public static bool IsRejection(Exception error) => error is RedisServerException or RedisCommandException;
+
+    private static string GetUserName(ConfigurationOptions options) => options.User is { Length: > 0 } user ? user : "default";
 
     private TimeSpan CreateDeadline() => _runner.Clock.Now + Timeout;
 

@@ -19,6 +19,7 @@ internal static partial class ConnectionString
     public const string Formats = "'host:6379,password=…' or 'redis://user:password@host:6379/0'";
 
     private const string PasswordOption = "password=";
+    private const string SentinelPasswordOption = "sentinelPassword=";
     private const int DefaultPort = 6379;
 
     /// <summary>Parses a connection string like <see cref="Parse"/>, and returns only the options for the client.</summary>
@@ -67,7 +68,9 @@ internal static partial class ConnectionString
             throw new FormatException("its URL has a query or a fragment. To specify more settings, use the form 'host:6379,option=value'.");
 
         // In 'redis://host,password=a@b', the end of the password is parsed as the host. Discard everything, so that it isn't sent to the DNS server.
-        if (uri.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
+        var hasPasswordOption = uri.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase)
+            || uri.UserInfo.Contains($",{SentinelPasswordOption}", StringComparison.OrdinalIgnoreCase);
+        if (hasPasswordOption)
             return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
 
         var options = new ConfigurationOptions { Ssl = uri.Scheme == "rediss", DefaultDatabase = ParseDatabase(uri) };
@@ -102,18 +105,19 @@ internal static partial class ConnectionString
     private static ParsedConnectionString ParseList(string text)
     {
         var parts = text.Split(',');
-        var passwordIndex = Array.FindIndex(parts, static part => part.TrimStart().StartsWith(PasswordOption, StringComparison.OrdinalIgnoreCase));
+        if (SentinelLogin.IsSupported && FindQuotedValue(parts, SentinelPasswordOption) is { } sentinelParts)
+        {
+            var parsed = ParseList(JoinWithout(parts, sentinelParts));
+            SentinelLogin.SetPassword(parsed.Options, JoinValue(parts[sentinelParts])[1..^1]);
+            return parsed;
+        }
+
+        if (FindQuotedValue(parts, PasswordOption) is { } quotedParts)
+            return ParseWithPassword(parts, quotedParts, JoinValue(parts[quotedParts])[1..^1]);
+
+        var passwordIndex = FindOption(parts, PasswordOption);
         if (passwordIndex < 0)
             return ParseWithClient(text);
-
-        // A quoted password, as in 'password="a,b"', extends to the closing quote.
-        var closingQuoteIndex = FindClosingQuote(parts, passwordIndex);
-        if (closingQuoteIndex >= 0)
-        {
-            var quotedParts = passwordIndex..(closingQuoteIndex + 1);
-            var quotedPassword = JoinPassword(parts[quotedParts]);
-            return ParseWithPassword(parts, quotedParts, quotedPassword[1..^1]);
-        }
 
         // The parts up to the next option are either servers, as in 'password=a,host:6379', or the rest of the password, as in 'password=a,b!'.
         var nextOptionIndex = passwordIndex + 1;
@@ -135,28 +139,38 @@ internal static partial class ConnectionString
         }
 
         var passwordParts = passwordIndex..nextOptionIndex;
-        return ParseWithPassword(parts, passwordParts, JoinPassword(parts[passwordParts]));
+        return ParseWithPassword(parts, passwordParts, JoinValue(parts[passwordParts]));
     }
 
-    /// <summary>Returns the index of the later part that closes the password's opening quote, or -1 if there is no such part.</summary>
-    private static int FindClosingQuote(string[] parts, int passwordIndex)
+    private static int FindOption(string[] parts, string option) =>
+        Array.FindIndex(parts, part => part.TrimStart().StartsWith(option, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Returns the parts of an option whose quoted value has a comma, as in <c>password="a,b"</c>, or null if there is no such option.</summary>
+    private static Range? FindQuotedValue(string[] parts, string option)
     {
-        var firstFragment = GetPasswordValue(parts[passwordIndex]);
+        var index = FindOption(parts, option);
+        if (index < 0)
+            return null;
+
+        var firstFragment = GetValue(parts[index]);
         var hasOpenQuote = firstFragment.StartsWith('"') && !firstFragment.EndsWith('"');
         if (!hasOpenQuote)
-            return -1;
-        return Array.FindIndex(parts, passwordIndex + 1, static part => part.TrimEnd().EndsWith('"'));
+            return null;
+
+        var closingQuoteIndex = Array.FindIndex(parts, index + 1, static part => part.TrimEnd().EndsWith('"'));
+        return closingQuoteIndex < 0 ? null : index..(closingQuoteIndex + 1);
     }
 
-    private static string JoinPassword(string[] passwordParts) => GetPasswordValue(string.Join(',', passwordParts));
+    private static string JoinValue(string[] optionParts) => GetValue(string.Join(',', optionParts));
 
-    private static string GetPasswordValue(string option) => option.Trim()[PasswordOption.Length..];
+    private static string GetValue(string option) => option.Trim().Split('=', 2)[1];
+
+    private static string JoinWithout(string[] parts, Range omitted) => string.Join(',', parts[..omitted.Start].Concat(parts[omitted.End..]));
 
     /// <summary>Parses all parts except for the password with the StackExchange.Redis parser, and then sets the password.</summary>
     private static ParsedConnectionString ParseWithPassword(string[] parts, Range passwordParts, string password)
     {
-        string[] otherParts = [.. parts[..passwordParts.Start], .. parts[passwordParts.End..]];
-        var parsed = ParseWithClient(string.Join(',', otherParts));
+        var parsed = ParseWithClient(JoinWithout(parts, passwordParts));
         parsed.Options.Password = password;
         return parsed;
     }

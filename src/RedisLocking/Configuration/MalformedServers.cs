@@ -13,6 +13,8 @@ internal static partial class MalformedServers
 {
     private const string PasswordKeyword = "password";
 
+    private static readonly string[] PasswordOptions = [PasswordKeyword, "sentinelPassword"];
+
     /// <summary>Removes the malformed parts, and returns whether there were any.</summary>
     /// <param name="options">The parsed options.</param>
     /// <param name="text">The comma-separated list that was parsed.</param>
@@ -84,7 +86,7 @@ internal static partial class MalformedServers
     private static bool IsValid(EndPoint? endPoint) => endPoint switch
     {
         IPEndPoint => true,
-        DnsEndPoint { Host: var host } => host.All(IsHostCharacter) && !host.Equals(PasswordKeyword, StringComparison.OrdinalIgnoreCase),
+        DnsEndPoint { Host: var host } => host.All(IsHostCharacter) && !PasswordOptions.Contains(host, StringComparer.OrdinalIgnoreCase),
         UnixDomainSocketEndPoint => IsValidSocketPath(endPoint.ToString()!),
         _ => false,
     };
@@ -102,6 +104,7 @@ internal static partial class MalformedServers
         options.ClientName = RemovePassword(options.ClientName);
         options.SslHost = RemovePassword(options.SslHost);
         options.User = RemovePassword(options.User);
+        SentinelLogin.SetUser(options, RemovePassword(SentinelLogin.FindUser(options)));
     }
 
     private static bool IsHostCharacter(char character) => char.IsLetterOrDigit(character) || character is '.' or '-' or '_';

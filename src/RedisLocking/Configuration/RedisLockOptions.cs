@@ -13,7 +13,8 @@ public sealed class RedisLockOptions : IRedisOptions
     /// Gets or sets the Redis server, as a StackExchange.Redis connection string (<c>host:6379,password=…,ssl=true</c>) or as a URL
     /// (<c>redis://user:password@host:6379/0</c>, or <c>rediss://…</c> for TLS). With <c>serviceName=…</c>, the servers
     /// are Sentinels: <c>sentinel1:26379,sentinel2:26379,serviceName=mymaster</c>. The provider then connects to the primary
-    /// that they report, and uses the same password and TLS settings for both. For a Redis Cluster, list some of its nodes.
+    /// that they report, and uses the same login and TLS settings for both, unless <c>sentinelUser</c> or <c>sentinelPassword</c> is set.
+    /// For a Redis Cluster, list some of its nodes.
     /// </summary>
     /// <value>
     /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else <c>ConnectionStrings:Redis</c> from its
@@ -37,8 +38,8 @@ public sealed class RedisLockOptions : IRedisOptions
 
     /// <summary>
     /// Gets or sets the path of a file that contains the Redis password on a single line. The file is read again for each new client, and a
-    /// client that fails to authenticate is replaced, so the password can change while the application runs. It overrides a password in the
-    /// connection string.
+    /// client that fails to authenticate is replaced, so the password can change while the application runs. It overrides <c>password</c> in the
+    /// connection string, but not <c>sentinelPassword</c>.
     /// </summary>
     /// <value>The file must exist at startup. The default is null. It has no effect on a connection that is passed in.</value>
     /// <remarks>

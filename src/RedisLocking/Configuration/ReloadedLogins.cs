@@ -4,19 +4,30 @@ using StackExchange.Redis;
 namespace RedisLocking.Configuration;
 
 /// <summary>
-/// Represents the user name and password in a connection string. This isn't a record, because a record's <c>ToString</c> would reveal the password.
+/// Represents the user names and passwords in a connection string. This isn't a record, because a record's <c>ToString</c> would reveal the passwords.
 /// </summary>
 internal sealed class RedisLogin(ConfigurationOptions source)
 {
     private readonly string? _user = source.User;
     private readonly string? _password = source.Password;
+    private readonly string? _sentinelUser = SentinelLogin.FindUser(source);
+    private readonly string? _sentinelPassword = SentinelLogin.FindPassword(source);
 
-    public bool Matches(ConfigurationOptions options) => options.User == _user && options.Password == _password;
+    /// <summary>Gets a login without any user name or password.</summary>
+    public static RedisLogin None { get; } = new(new ConfigurationOptions());
+
+    public bool Matches(ConfigurationOptions options) =>
+        options.User == _user
+        && options.Password == _password
+        && SentinelLogin.FindUser(options) == _sentinelUser
+        && SentinelLogin.FindPassword(options) == _sentinelPassword;
 
     public void ApplyTo(ConfigurationOptions options)
     {
         options.User = _user;
         options.Password = _password;
+        SentinelLogin.SetUser(options, _sentinelUser);
+        SentinelLogin.SetPassword(options, _sentinelPassword);
     }
 }
 

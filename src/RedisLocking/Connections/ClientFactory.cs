@@ -64,6 +64,10 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         if (credentials.CanChange)
             clientOptions = await GetOptionsWithCredentialsAsync().ConfigureAwait(false);
 
+        // Apply this last, because the password file and the callback set the login of the servers, which is only the default for Sentinels.
+        if (ClientOptions.IsForSentinel(options))
+            clientOptions = SentinelLogin.Apply(clientOptions);
+
         var client = await CreateClientAsync(clientOptions, attempts).ConfigureAwait(false);
         if (ClientTopology.HasMissedCluster(client) && !_needsResp3)
         {
@@ -72,7 +76,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             client = await CreateClientAsync(clientOptions, attempts).ConfigureAwait(false);
         }
 
-        _failureReason = await LoginFailure.ExplainAsync(client, credentials, clientOptions.Password).ConfigureAwait(false);
+        _failureReason = await LoginFailure.ExplainAsync(client, credentials, clientOptions).ConfigureAwait(false);
         return client;
     }
 

@@ -46,7 +46,7 @@ internal static class ClientOptions
     /// <summary>Returns the channel prefix in the connection string. Library-managed clients don't use it.</summary>
     public static string GetChannelPrefix(string connectionString) => (string?)ConnectionString.ParseOptions(connectionString).ChannelPrefix ?? "";
 
-    /// <summary>Creates the options for a connection to one Sentinel, with the same password and TLS settings as the servers.</summary>
+    /// <summary>Creates the options for a connection to one Sentinel. <see cref="ClientFactory"/> applies its login.</summary>
     public static ConfigurationOptions ForSentinel(ConfigurationOptions options, EndPoint sentinel)
     {
         var copy = CloneFor(options, sentinel);
@@ -55,6 +55,9 @@ internal static class ClientOptions
         copy.DefaultDatabase = null;
         return copy;
     }
+
+    /// <summary>Determines whether the options were created by <see cref="ForSentinel"/>.</summary>
+    public static bool IsForSentinel(ConfigurationOptions options) => options.CommandMap == CommandMap.Sentinel;
 
     /// <summary>Creates the options for a connection to only the primary that the Sentinels have selected.</summary>
     public static ConfigurationOptions ForPrimary(ConfigurationOptions options, EndPoint primary) => CloneFor(options, primary);

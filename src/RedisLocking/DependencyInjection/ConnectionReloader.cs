@@ -99,8 +99,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
     {
         var copy = options.Clone();
         copy.EndPoints.Clear();
-        copy.User = null;
-        copy.Password = null;
+        RedisLogin.None.ApplyTo(copy);
         return copy.ToString();
     }
 }

@@ -23,6 +23,8 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         "redis-cli -h localhost -a PASSWORD", "redis://default:PASSWORD@SERVER,redis://default:PASSWORD@SERVER",
         ":6379,cache,password=PASSWORD", "${REDIS},password = PASSWORD", "${REDIS}:PASSWORD", "SERVER, password = PASSWORD, cache",
         "SERVER,password=PASSWORD,other:6379,password=PASSWORD,cache,password=PASSWORD", "SERVER,password = PASSWORD,cache,password = PASSWORD",
+        "SERVER,sentinelUser=app;sentinelPassword=PASSWORD", "SERVER,sentinelPassword:PASSWORD", "redis://localhost,sentinelPassword=PASSWORD",
+        "SERVER,serviceName=main;sentinelPassword=PASSWORD", "SERVER,serviceName=main,sentinelPassword=\"PASSWORD\"",
     ];
 
     // Typical copy-and-paste errors. The @ is replaced with the connection string, and duplicate entries are drawn more often.
@@ -49,6 +51,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
 
                 // Messages of the library and of the client can include everything except the password.
                 options.Password = "";
+                SentinelLogin.SetPassword(options, "");
                 options.ToString().ShouldNotContain(Marker, Case.Insensitive, text);
             }
             catch (FormatException error)

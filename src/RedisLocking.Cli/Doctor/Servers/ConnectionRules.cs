@@ -17,6 +17,6 @@ internal static class ConnectionRules
         var onServers = $"On each server, run: ACL SETUSER {client.User} +@connection +info";
         return string.IsNullOrEmpty(client.Options.ServiceName)
             ? $"{onServers} +cluster; then doctor can list the other rules."
-            : $"{onServers}; on each Sentinel: ACL SETUSER {client.User} {SentinelCheck.Rules}; then doctor can list the other rules.";
+            : $"{onServers}; on each Sentinel: ACL SETUSER {client.SentinelUser} {SentinelCheck.Rules}; then doctor can list the other rules.";
     }
 }

@@ -90,7 +90,8 @@ internal static class SentinelCheck
         catch (RedisServerException rejection) when (ServerErrors.IsMissingPermission(rejection))
         {
             return Verdict.Warning(
-                "The user is not allowed to query the Sentinel for the primary and its replicas.", $"On each Sentinel: ACL SETUSER {client.User} {Rules}");
+                "The user is not allowed to query the Sentinel for the primary and its replicas.",
+                $"On each Sentinel: ACL SETUSER {client.SentinelUser} {Rules}");
         }
     }
 }

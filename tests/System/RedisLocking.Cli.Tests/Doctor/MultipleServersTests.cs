@@ -53,6 +53,19 @@ public sealed class MultipleServersTests
     }
 
     [Fact]
+    public async Task Doctor_logs_in_to_Sentinels_as_the_Sentinel_user()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        foreach (var sentinel in redis.Sentinels)
+            await sentinel.CliAsync("ACL", "SETUSER", "watcher", "on", ">s3cr3t", "allchannels", "+@all", "-sentinel|replicas", "-sentinel|slaves");
+
+        var diagnosis = await DoctorRunner.RunAsync($"{redis.SentinelConnectionString},sentinelUser=watcher,sentinelPassword=s3cr3t");
+
+        diagnosis.GetCheck("sentinels").Advice!.ShouldContain("ACL SETUSER watcher ");
+        DiagnosisText.FormatLines(diagnosis).ShouldNotContain("s3cr3t");
+    }
+
+    [Fact]
     public async Task Doctor_rejects_a_connection_to_a_replica()
     {
         await using var primary = await RedisServer.StartAsync();
