@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Options;
 using RedisLocking.Configuration;
 using RedisLocking.Tests.Configuration;
 using RedisLocking.TestSupport;
@@ -45,15 +46,12 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     [InlineData($"user=app,password=of-the-app,sentinelUser=default,sentinelPassword={SentinelPassword}")]
     public async Task Sentinel_login_in_the_connection_string_is_used_only_for_the_Sentinel(string logins)
     {
-        SkipIfUnsupported();
-
         await ShouldLockAsync(new RedisLockOptions { ConnectionString = $"{Address},{logins}" });
     }
 
     [Fact]
     public async Task PasswordFile_does_not_override_the_Sentinel_password()
     {
-        SkipIfUnsupported();
         using var password = await RotatingPassword.CreateAsync(_primary);
 
         await ShouldLockAsync(new RedisLockOptions
@@ -66,8 +64,6 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     [Fact]
     public async Task ConfigureClient_can_set_both_passwords()
     {
-        SkipIfUnsupported();
-
         await ShouldLockAsync(new RedisLockOptions
         {
             ConnectionString = $"{Address},sentinelPassword=outdated",
@@ -93,11 +89,16 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     [Fact]
     public async Task Rejected_Sentinel_password_is_reported_without_its_value_until_a_reload_corrects_it()
     {
-        SkipIfUnsupported();
         var setting = $"ConnectionStrings:Redis={Address},password={ServerPassword},sentinelPassword=";
         await using var host = new ConfiguredHost([$"{setting}s3cr3t-outdated"]);
+        if (!SentinelLogin.IsSupported)
+        {
+            Should.Throw<OptionsValidationException>(host.GetProvider).Message.ShouldNotContain("s3cr3t");
+            return;
+        }
+
         var locks = host.GetProvider();
-        await locks.UntilUnavailableAsync("because sentinelPassword or sentinelUser");
+        await locks.UntilUnavailableAsync("sentinelPassword");
 
         host.Reload($"{setting}{SentinelPassword}");
 
@@ -111,13 +112,18 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"{Address},password={ServerPassword}" });
 
-        await locks.UntilUnavailableAsync("set sentinelPassword=… and sentinelUser=…");
+        await locks.UntilUnavailableAsync("sentinelPassword");
     }
 
-    private static void SkipIfUnsupported() => Assert.SkipUnless(SentinelLogin.IsSupported, "This version of the client has no Sentinel login.");
-
+    // A client without the Sentinel options must reject them instead of ignoring them.
     private static async Task ShouldLockAsync(RedisLockOptions options)
     {
+        if (!SentinelLogin.IsSupported && options.ConnectionString!.Contains("sentinelPassword", StringComparison.Ordinal))
+        {
+            Should.Throw<FormatException>(() => ConnectionString.Parse(options.ConnectionString));
+            return;
+        }
+
         await using var locks = new RedisLockProvider(options);
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
