@@ -49,7 +49,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
     private Task _closingPrevious = Task.CompletedTask;
-    private string? _loggedFailure;
+    private volatile string? _loggedFailure;
 
     public ClientMonitor(
         ClientFactory factory,
@@ -65,6 +65,9 @@ internal sealed class ClientMonitor : IAsyncDisposable
         _logger = logger;
         _check = new BackgroundCheck(WatchAsync);
     }
+
+    /// <summary>Gets a value indicating whether the log shows why new clients currently fail.</summary>
+    public bool IsFailureLogged => _loggedFailure is not null;
 
     /// <summary>Reports a failed connection, or a call that found no primary or received no reply.</summary>
     public void RequestCheck() => _check.Request();

@@ -77,6 +77,15 @@ internal static class ClientOptions
 
     public static IEnumerable<EndPoint> GetSentinels(ConfigurationOptions options) => options.EndPoints.Select(WithDefaultSentinelPort);
 
+    /// <summary>Formats the servers or Sentinels in the options for use in messages.</summary>
+    public static string FormatEndPoints(ConfigurationOptions options)
+    {
+        var withPorts = options.Clone();
+        withPorts.SetDefaultPorts();
+        var endPoints = string.IsNullOrEmpty(options.ServiceName) ? withPorts.EndPoints : GetSentinels(options);
+        return string.Join(", ", endPoints.Select(EndPointFormatter.Format));
+    }
+
     private static ConfigurationOptions CloneFor(ConfigurationOptions options, params EndPoint[] endPoints)
     {
         var copy = options.Clone();

@@ -11,6 +11,8 @@ internal sealed class ConnectionLog(ILogger logger)
     // Used as a set. The values have no meaning.
     private readonly ConcurrentDictionary<(string EndPoint, ConnectionType Type), bool> _lost = new();
 
+    public bool HasLostConnection => !_lost.IsEmpty;
+
     public void OnFailed(ConnectionFailedEventArgs failed)
     {
         _lost[(EndPointFormatter.Format(failed.EndPoint), failed.ConnectionType)] = true;

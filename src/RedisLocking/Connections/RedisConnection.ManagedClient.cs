@@ -34,6 +34,9 @@ internal sealed partial class RedisConnection
     /// </summary>
     public SpareClient? Spare { get; private init; }
 
+    /// <summary>Gets the formatted servers or Sentinels of the connection string, or null for an application-managed client.</summary>
+    private string? ConfiguredEndPoints { get; init; }
+
     /// <summary>Gets the object that finds the primary through Sentinels, or null if there are no Sentinels.</summary>
     private PrimaryFollower? Follower { get; init; }
 
@@ -95,6 +98,7 @@ internal sealed partial class RedisConnection
         var follower = new PrimaryFollower(factory, clock, logger);
         var connection = new RedisConnection(follower.OpenAsync, () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
         {
+            ConfiguredEndPoints = ClientOptions.FormatEndPoints(factory.Options),
             Follower = follower,
             Spare = new SpareClient(factory, clock),
             GetFailureReason = () => follower.FailureReason,
@@ -109,6 +113,7 @@ internal sealed partial class RedisConnection
         RedisConnection connection = null!;
         connection = new RedisConnection(() => factory.ConnectAsync(), () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
         {
+            ConfiguredEndPoints = ClientOptions.FormatEndPoints(factory.Options),
             HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.TrySwitchTo(multiplexer), clock, logger),
             RoleCheck = new RoleCheck(() => connection.SearchForPrimary(), clock),
             Spare = new SpareClient(factory, clock),

@@ -97,6 +97,19 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         }
     }
 
+    /// <summary>Gets the address of Redis, for use in messages. It's empty if the connection string has no valid server.</summary>
+    /// <remarks>
+    /// For an application-managed client, this is only the first server, because that client treats the text after a comma in a password as a server.
+    /// </remarks>
+    public string Address => ConfiguredEndPoints ?? EndPointFormatter.Format(Current?.GetEndPoints(configuredOnly: true).FirstOrDefault());
+
+    /// <summary>Gets a value indicating whether a warning has reported that this connection is currently failing.</summary>
+    public bool IsFailureLogged => _log.HasLostConnection || HealthMonitor is { IsFailureLogged: true };
+
+    public bool IsDisposed => _disposed;
+
+    public ILogger Logger => _logger;
+
     /// <summary>Returns a task that completes the next time that a connection is opened, restored, reconfigured or lost.</summary>
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;
 

@@ -20,9 +20,8 @@ internal sealed class SentinelGroup : IAsyncDisposable
     public SentinelGroup(ClientFactory factory, Action onEvent, MonotonicClock clock)
     {
         var options = factory.Options;
-        var endPoints = ClientOptions.GetSentinels(options).ToList();
-        _sentinels = [.. endPoints.Select(CreateSentinel)];
-        _addresses = string.Join(", ", endPoints.Select(EndPointFormatter.Format));
+        _sentinels = [.. ClientOptions.GetSentinels(options).Select(CreateSentinel)];
+        _addresses = ClientOptions.FormatEndPoints(options);
         _service = options.ServiceName!;
         _clock = clock;
 
@@ -103,8 +102,9 @@ internal sealed class SentinelGroup : IAsyncDisposable
 
     private string Explain(string? rejection)
     {
+        // The client doesn't always record that its login was rejected.
         if (rejection is null)
-            return FailureReason ?? $"no Sentinel responds at {_addresses}";
+            return FailureReason ?? $"no Sentinel responds at {_addresses} (check that they are running, and that password or sentinelPassword is correct)";
         return rejection.Contains("No such master", StringComparison.Ordinal)
             ? $"the Sentinels at {_addresses} do not monitor the service '{_service}' (the serviceName in the connection string)"
             : $"the Sentinels at {_addresses} rejected the query for the primary: '{rejection}'";

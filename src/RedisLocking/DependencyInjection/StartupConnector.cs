@@ -2,21 +2,25 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Connections;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Scripting;
+using RedisLocking.Timing;
 
 namespace RedisLocking.DependencyInjection;
 
 /// <summary>Connects to Redis at startup, because on a busy machine, connecting can use up the entire deadline of the first call.</summary>
 /// <remarks>
 /// This class resolves each service as the application would, and connects the instances that this library's registrations created as a result.
-/// It therefore connects a provider that the application has wrapped, but never one that it has replaced. Failures are ignored, because the
-/// application might never use the service. The application's first call tries again, and throws if that fails.
+/// It therefore connects a provider that the application has wrapped, but never one that it has replaced. A failure doesn't prevent startup,
+/// because the application might never use the service. The application's first call tries again, and throws if that fails.
 /// </remarks>
 internal sealed class StartupConnector(IServiceProvider services) : IHostedService
 {
     // After this time, startup continues and connecting proceeds in the background. This is real time, because an injected clock might be frozen.
     private static readonly TimeSpan MaxStartupDelay = TimeSpan.FromSeconds(3);
+
+    private readonly ReachabilityCheck _reachability = new(ReachabilityCheck.DefaultInterval);
 
     /// <summary>Makes the host create the service at startup. The factory of the service must call <see cref="Track"/>.</summary>
     public static void Add<TService>(IServiceCollection services, object? key)
@@ -57,8 +61,10 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
 
     private static async Task IgnoreFailureAsync(Task step) => await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private static async Task ConnectAsync(ScriptRunner runner)
+    private async Task ConnectAsync(ScriptRunner runner)
     {
+        _reachability.RunAsync(runner.Connection).IgnoreFailure();
+
         // If the first attempt to connect failed, startup doesn't wait for another one.
         var client = await runner.Connection.OpenAsync().ConfigureAwait(false);
         if (client.IsConnected)

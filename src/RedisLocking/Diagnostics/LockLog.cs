@@ -117,6 +117,9 @@ internal static partial class LockLog
         + "Another caller might have held the lock during its work")]
     public static partial void LostBeforeRelease(this ILogger logger, LockName name, string leaseId);
 
+    [LoggerMessage(27, LogLevel.Warning, "Redis at {EndPoints} has been unavailable since startup: {Reason}")]
+    public static partial void UnreachableAtStartup(this ILogger logger, string endPoints, string reason);
+
     [LoggerMessage(
         40,
         LogLevel.Warning,

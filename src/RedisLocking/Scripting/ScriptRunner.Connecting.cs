@@ -92,7 +92,7 @@ internal sealed partial class ScriptRunner
         var knownCause = connection.Diagnosis ?? LastTransientError;
         var reason = knownCause
             ?? ThreadPoolProbe.StarvationMessage
-            ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
+            ?? $"there is no connection to Redis at {connection.Address} yet (check that Redis is running there, or increase OperationDeadline if it is slow)";
         return new StoreFailure(reason, mayHaveRun: false, error) { MayBeLocal = knownCause is null };
     }
 }

@@ -14,4 +14,11 @@ public sealed class ClientOptionsTests
 
         ClientOptions.WithDedicatedThreads(main, [.. main.EndPoints]).TieBreaker.ShouldBe(expected);
     }
+
+    [Theory]
+    [InlineData("a,b:7000,password=secret", "a:6379, b:7000")]
+    [InlineData("a,ssl=true", "a:6380")]
+    [InlineData("a,serviceName=shop", "a:26379")]
+    public void Address_in_messages_has_the_port_that_the_client_uses(string connectionString, string expected) =>
+        ClientOptions.FormatEndPoints(ClientOptions.Parse(connectionString)).ShouldBe(expected);
 }

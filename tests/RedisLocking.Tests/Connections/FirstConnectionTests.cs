@@ -22,6 +22,17 @@ public sealed class FirstConnectionTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Call_that_fails_while_the_client_is_connecting_reports_the_address()
+    {
+        Server.Pause();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"{Server.Endpoint},connectTimeout=600000" });
+
+        await locks.UntilUnavailableAsync($"there is no connection to Redis at {Server.Endpoint} yet");
+
+        Server.Resume();
+    }
+
+    [Fact]
     public async Task Wait_for_the_first_connection_is_limited_by_MaxOutage()
     {
         var mutex = CreateMutex($"{Server.Endpoint},connectTimeout=600000", maxOutage: TimeSpan.FromSeconds(1));
