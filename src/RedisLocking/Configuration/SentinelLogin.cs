@@ -16,6 +16,8 @@ internal static class SentinelLogin
 
     public static bool IsSupported => PasswordProperty is not null;
 
+    public static bool IsSet(ConfigurationOptions options) => FindUser(options) is not null || FindPassword(options) is not null;
+
     /// <summary>Returns the user for Sentinels, or null if it isn't set.</summary>
     public static string? FindUser(ConfigurationOptions options) => Find(UserProperty, options);
 

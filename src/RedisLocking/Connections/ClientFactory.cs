@@ -60,14 +60,35 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             throw new ClientSetupException(_failureReason);
         }
 
-        var clientOptions = options;
+        var serverOptions = options;
         if (credentials.CanChange)
-            clientOptions = await GetOptionsWithCredentialsAsync().ConfigureAwait(false);
+            serverOptions = await GetOptionsWithCredentialsAsync().ConfigureAwait(false);
 
-        // Apply this last, because the password file and the callback set the login of the servers, which is only the default for Sentinels.
-        if (ClientOptions.IsForSentinel(options))
-            clientOptions = SentinelLogin.Apply(clientOptions);
+        var hasSentinelLogin = ClientOptions.IsForSentinel(options) && SentinelLogin.IsSet(serverOptions);
+        if (!hasSentinelLogin)
+            return await ConnectWithAsync(serverOptions, attempts).ConfigureAwait(false);
 
+        var client = await ConnectWithAsync(SentinelLogin.Apply(serverOptions), attempts).ConfigureAwait(false);
+        return client.IsConnected ? client : await FallBackToServerLoginAsync(client, serverOptions).ConfigureAwait(false);
+    }
+
+    // Versions before 0.11.0 ignore the Sentinel login, so a working connection string can contain an outdated one.
+    private async Task<IConnectionMultiplexer> FallBackToServerLoginAsync(IConnectionMultiplexer failed, ConfigurationOptions serverOptions)
+    {
+        var fallback = await CreateClientAsync(serverOptions, attempts: 1).ConfigureAwait(false);
+        if (!fallback.IsConnected)
+        {
+            await fallback.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+            return failed;
+        }
+
+        ClearFailure();
+        await failed.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+        return fallback;
+    }
+
+    private async Task<IConnectionMultiplexer> ConnectWithAsync(ConfigurationOptions clientOptions, int? attempts)
+    {
         var client = await CreateClientAsync(clientOptions, attempts).ConfigureAwait(false);
         if (ClientTopology.HasMissedCluster(client) && !_needsResp3)
         {

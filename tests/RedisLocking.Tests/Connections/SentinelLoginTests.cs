@@ -50,6 +50,14 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Outdated_Sentinel_password_is_harmless_if_the_Sentinel_accepts_the_login_of_the_server()
+    {
+        await _sentinel.CliAsync("ACL", "SETUSER", "default", $">{ServerPassword}");
+
+        await ShouldLockAsync(new RedisLockOptions { ConnectionString = $"{Address},password={ServerPassword},sentinelPassword=outdated" });
+    }
+
+    [Fact]
     public async Task PasswordFile_does_not_override_the_Sentinel_password()
     {
         using var password = await RotatingPassword.CreateAsync(_primary);
