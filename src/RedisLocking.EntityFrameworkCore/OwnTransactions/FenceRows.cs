@@ -218,8 +218,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
             try
             {
                 // The guard statements record a token, and return no row if the fence row has a newer one.
-                var statements = Database.WithAutocommit(Database.Guard);
-                var superseded = await FindLocksWithoutResultAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
+                var superseded = await FindLocksWithoutResultAsync(session, Database.GuardWithAutocommit, locks, cancellationToken).ConfigureAwait(false);
                 return superseded.FirstOrDefault();
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))

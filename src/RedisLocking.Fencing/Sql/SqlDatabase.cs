@@ -31,6 +31,9 @@ internal abstract class SqlDatabase
     /// <inheritdoc cref="SqlFenceDialect.Guard"/>
     public abstract string Guard { get; }
 
+    /// <summary>Gets a form of <see cref="Guard"/> for a connection without a transaction.</summary>
+    public virtual string GuardWithAutocommit => WithAutocommit(Guard);
+
     /// <summary>
     /// Gets the SQL with which <see cref="AbortAsync"/> aborts the whole transaction, or null if it uses none. It's also the dialect's
     /// <see cref="SqlFenceDialect.Doom"/>, which is used with an unknown driver.

@@ -8,12 +8,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     private const string NowTime = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
     private const string NowPlusMilliseconds = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
 
-    // These errors share one error code, so they are identified by their messages, which are never localized.
-    private static readonly string[] InvalidTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
-
-    public override string Name => nameof(SqlFenceDialect.Sqlite);
-
-    public override string Guard =>
+    private const string UpsertFenceRow =
         $$"""
         INSERT INTO {table} AS fence (resource, token, lease_id, guarded_at)
         VALUES (@resource, @token, @lease_id, {{NowTime}})
@@ -21,8 +16,24 @@ internal sealed class SqliteDatabase : SqlDatabase
         SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = excluded.guarded_at
         WHERE fence.token < excluded.token
            OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+        """;
+
+    // Returns a row if the previous statement has written one. A statement that can autocommit must not use RETURNING instead. It would commit only after
+    // its row is read, and the driver doesn't retry that commit if a reader blocks it, which happens in every journal mode except WAL.
+    private const string SelectIfWritten = "SELECT 1 WHERE changes() > 0";
+
+    // These errors share one error code, so they are identified by their messages, which are never localized.
+    private static readonly string[] InvalidTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
+
+    public override string Name => nameof(SqlFenceDialect.Sqlite);
+
+    public override string Guard =>
+        $"""
+        {UpsertFenceRow}
         RETURNING token
         """;
+
+    public override string GuardWithAutocommit => $"{UpsertFenceRow};\n{SelectIfWritten}";
 
     // After this statement, Microsoft.Data.Sqlite rejects all commands until the transaction is rolled back or disposed. After its own Rollback method, it
     // would autocommit each command.
@@ -36,8 +47,8 @@ internal sealed class SqliteDatabase : SqlDatabase
             ON CONFLICT (name) DO UPDATE
             SET token = excluded.token, request = excluded.request, answer = NULL, ends_at = excluded.ends_at
             WHERE record.ends_at <= {{NowTime}}
-               OR (record.answer IS NULL AND record.request = excluded.request AND record.token <= excluded.token)
-            RETURNING token
+               OR (record.answer IS NULL AND record.request = excluded.request AND record.token <= excluded.token);
+            {{SelectIfWritten}}
             """,
         Store:
             $$"""
@@ -45,8 +56,8 @@ internal sealed class SqliteDatabase : SqlDatabase
             VALUES (@name, @token, @request, @response, {{NowPlusMilliseconds}})
             ON CONFLICT (name) DO UPDATE
             SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
-            WHERE record.token <= excluded.token
-            RETURNING token
+            WHERE record.token <= excluded.token;
+            {{SelectIfWritten}}
             """);
 
     public override string Now => NowTime;
