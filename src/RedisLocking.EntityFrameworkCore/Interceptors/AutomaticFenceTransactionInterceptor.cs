@@ -47,6 +47,16 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default) =>
         FindFence(eventData.Context)?.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
 
+    public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        ContextState.Find(eventData.Context)?.Fence?.OnSaving();
+        return result;
+    }
+
+    public ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        new(SavingChanges(eventData, result));
+
     // A synchronous save doesn't wait for the release of the locks, just as a synchronous Dispose of a transaction doesn't.
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {

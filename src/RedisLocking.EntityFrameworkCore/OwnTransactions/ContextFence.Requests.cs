@@ -70,10 +70,15 @@ internal sealed partial class ContextFence
     /// <inheritdoc cref="OldEntityTracker.OnAttached"/>
     public void OnAttached(object entity) => _entityTracker.OldEntities.OnAttached(entity);
 
+    public void OnSaving() => _entityTracker.ResetSaveChecks();
+
     public void OnSaved()
     {
         _hiddenTransactionOfSave = null;
         _entityTracker.ForgetSaved();
+
+        // An interceptor might have run this save at the start of another one, which must still be checked.
+        _entityTracker.ResetSaveChecks();
     }
 
     /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>

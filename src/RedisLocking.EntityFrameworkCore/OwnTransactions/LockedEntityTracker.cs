@@ -17,6 +17,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     // Immutable, because a request can complete while another thread uses the context.
     private ImmutableList<UnsavedChanges> _unsaved = [];
     private CompletedRequest? _watchedRequest;
+    private bool _hasCheckedSave;
 
     // The keys are weak, because the context isn't notified when a call completes without having used it.
     private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
@@ -28,8 +29,18 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
     public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
     {
-        ForgetSaved();
+        if (!_hasCheckedSave)
+            ForgetSaved();
+        _hasCheckedSave = true;
         return [.. _unsaved.Select(changes => changes.Lock)];
+    }
+
+    /// <summary>Makes the next command of a save examine the tracked entities again.</summary>
+    /// <remarks>They're examined only once for each save, because a save can send a command for each row, as it does on SQLite.</remarks>
+    public void ResetSaveChecks()
+    {
+        _hasCheckedSave = false;
+        OldEntities.ResetSaveCheck();
     }
 
     /// <summary>

@@ -18,6 +18,7 @@ internal sealed class OldEntityTracker(DbContext context)
     private ImmutableList<OldEntitySet> _levels = [];
     private ImmutableList<OldEntityChanges> _lateChanges = [];
     private bool _hasRead;
+    private bool _hasCheckedSave;
 
     public void Clear()
     {
@@ -80,9 +81,16 @@ internal sealed class OldEntityTracker(DbContext context)
             GetOrAddLevels(request)[GetLevel(request)].OnRequestCompleted([.. HeldLock.From(request)], isUncommitted);
     }
 
-    /// <summary>Logs a warning if the save that is running under a lock writes an old entity.</summary>
+    /// <inheritdoc cref="LockedEntityTracker.ResetSaveChecks"/>
+    public void ResetSaveCheck() => _hasCheckedSave = false;
+
+    /// <summary>Logs a warning if the save that is running under a lock writes an old entity. Only the first call for each save checks that.</summary>
     public void WarnOfSave()
     {
+        if (_hasCheckedSave)
+            return;
+
+        _hasCheckedSave = true;
         if (RunningRequest.Innermost is { } request && GetFilter(request) is { } isOld)
             WarnOfOverwrite(request, FindOverwritingEntries(), isOld);
     }
