@@ -29,6 +29,9 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
             return 0;
 
         var tables = LockingTables.Get(connection.Context);
+        if (await tables.IsDatabaseFileMissingAsync(connection.Context, cancellationToken).ConfigureAwait(false))
+            return 0;
+
         await connection.Context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {

@@ -1,3 +1,5 @@
+using System.Globalization;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RedisLocking.EntityFrameworkCore.SetUp;
@@ -101,6 +103,62 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         Log.Count("Add a migration to OtherTableDb").ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(";Mode=ReadWrite")]
+    [InlineData(";Cache=Shared")]
+    public async Task Missing_SQLite_file_is_reported_but_not_created_so_that_EF_Core_turns_on_WAL(string settings)
+    {
+        var database = await Databases.NewAsync(Provider.Sqlite);
+        var services = NewServices().AddDbContext<ShopDb>(options => options.UseSqlite(database.ConnectionString + settings).IgnoreManyProviders());
+
+        var provider = await CheckAsync(services.AddFence<ShopDb>());
+        (await CleanUpAsync(provider)).ShouldBe(0);
+
+        ReportCount.ShouldBe(1);
+        Log.CountEvent(LogEventIds.MissingFenceTable).ShouldBe(1);
+        await using var db = database.NewShop();
+        await db.Database.EnsureCreatedAsync();
+        (await TestDatabase.ExecuteScalarAsync(db, "PRAGMA journal_mode")).ShouldBe("wal");
+    }
+
+    [Fact]
+    public async Task Cleanup_does_not_create_the_file_of_a_connection_that_the_application_supplies()
+    {
+        var database = await Databases.NewAsync(Provider.Sqlite);
+        await using var connection = new SqliteConnection(database.ConnectionString);
+        var services = NewServices().AddDbContext<ShopDb>(options => options.UseSqlite(connection).IgnoreManyProviders());
+
+        await CleanUpAsync(await CheckAsync(services.AddFence<ShopDb>()));
+
+        File.Exists(connection.DataSource).ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData("Data Source=:memory:", true)]
+    [InlineData("{0}", true)]
+    [InlineData("{0};Mode=Memory;Cache=Shared", false)]
+    [InlineData("Data Source=file:{1}?mode=memory&cache=shared", false)]
+    [InlineData("Data Source=file:{1}?mode=rwc", false)]
+    public async Task Existing_SQLite_database_is_cleaned_up_without_a_warning(string format, bool suppliesConnection)
+    {
+        var database = await Databases.NewAsync(Provider.Sqlite);
+        var path = new SqliteConnectionStringBuilder(database.ConnectionString).DataSource;
+        var connectionString = string.Format(CultureInfo.InvariantCulture, format, database.ConnectionString, path);
+        await using var connection = new SqliteConnection(connectionString);
+        await connection.OpenAsync();
+        await using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlite(connection).IgnoreManyProviders().Options);
+        await db.Database.ExecuteSqlRawAsync(db.Database.GenerateCreateScript());
+        await db.Database.ExecuteSqlRawAsync("INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES ('old', 1, 'id', '2020-01-01')");
+        var services = NewServices().AddDbContext<ShopDb>(
+            options => (suppliesConnection ? options.UseSqlite(connection) : options.UseSqlite(connectionString)).IgnoreManyProviders());
+
+        var provider = await CheckAsync(services.AddFence<ShopDb>());
+
+        (await CleanUpAsync(provider)).ShouldBe(1);
+        ReportCount.ShouldBe(0);
+    }
+
     [Fact]
     public async Task Context_that_needs_a_tenant_gets_no_warning_from_the_checks_or_the_cleanup()
     {
@@ -112,7 +170,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
     [Theory]
     [InlineData(ServiceLifetime.Singleton, 0)]
-    [InlineData(ServiceLifetime.Scoped, 2)]
+    [InlineData(ServiceLifetime.Scoped, 4)] // Each first checks with a separate connection whether the file exists.
     public async Task Table_check_and_cleanup_open_the_connection_unless_the_context_is_a_singleton(ServiceLifetime lifetime, int expectedOpenCount)
     {
         var openCount = 0;
