@@ -131,6 +131,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <param name="assembly">The name of the provider's assembly.</param>
     public static DatabaseProvider Get(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
         $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite. In a test, call AddTestLocking. "
+        + "If the application also runs on the InMemory provider, call AddFence only for a relational database. Without it, [Locked] works, but "
+        + "[Fenced] does not. "
         + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}.");
 
     /// <summary>Returns the description of an EF Core database provider, or null if fencing doesn't support it.</summary>

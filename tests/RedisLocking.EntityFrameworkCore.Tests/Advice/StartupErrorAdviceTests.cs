@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Tests.Adoption;
 using RedisLocking.EntityFrameworkCore.Tests.SetUp;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Advice;
 
@@ -41,6 +42,25 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
             "second call" => AddFenced<ShopDb>(services).AddFence<ShopDb>(options => options.RemoveOldRows = false),
             _ => AddFenced<ShopDb>(services.AddFencing<ShopDb>()),
         };
+    }
+
+    [Fact]
+    public async Task Locked_handler_runs_on_the_InMemory_provider_after_AddFence_is_omitted()
+    {
+        await ShouldRejectAsync(() => StartHostAsync(services => AddContext(services).AddFence<ShopDb>()), "call AddFence only for a relational database");
+
+        await StartHostAsync(services => AddContext(services));
+        await RunLockedAsync(async () =>
+        {
+            (await SeparateAsyncFlow.RunAsync(() => IsFreeAsync())).ShouldBeFalse();
+            await Db.Add(new Product { Id = Id }).Context.SaveChangesAsync();
+        });
+
+        (await Db.Products.CountAsync()).ShouldBe(1);
+        Warnings.ShouldBeEmpty();
+
+        IServiceCollection AddContext(IServiceCollection services) =>
+            services.AddDbContext<ShopDb>(options => options.UseInMemoryDatabase($"shop {Id}").IgnoreManyProviders());
     }
 
     [Fact]
