@@ -71,6 +71,8 @@ public static class DbContextFencingServiceCollectionExtensions
         services.TryAddSingleton<StartupChecks>();
         services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
         UpdateAnyContextRecordsTokenOnAcquire(services);
+        if (options.IsFromAddFence || options.GuardOwnTransactions)
+            services.AddHostedService<LockProviderCheck>();
         if (options.GuardOwnTransactions)
             AddAutomaticFence<TContext>(services, options);
 

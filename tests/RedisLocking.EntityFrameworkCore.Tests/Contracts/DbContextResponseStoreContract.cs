@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Hosting;
-using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
@@ -64,7 +63,7 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
         await Db.Database.ExecuteSqlRawAsync("UPDATE lock_fence SET guarded_at = '2001-01-01'");
         await Db.Database.ExecuteSqlRawAsync("UPDATE idempotent_answers SET ends_at = '2001-01-01'");
         await RunAsync(_ => Task.CompletedTask, FakeLease.New());
-        var cleanup = Scope.GetServices<IHostedService>().Where(service => service is not StartupCheckService).ShouldHaveSingleItem();
+        var cleanup = Scope.GetServices<IHostedService>().OfType<BackgroundService>().ShouldHaveSingleItem();
 
         await cleanup.StartAsync(CancellationToken.None);
 
