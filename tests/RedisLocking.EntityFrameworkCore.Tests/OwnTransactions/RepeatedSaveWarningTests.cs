@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.Tests.Advice;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Verifies that each save is checked for entities from before the lock, however the previous save of the context has ended.</summary>
+/// <summary>Verifies that each save is checked for entities from before the lock, whatever the outcome of the previous save was.</summary>
 [Tier.Unit]
 public sealed class RepeatedSaveWarningTests(Databases databases) : RequestAdviceTest(databases, Provider.Sqlite)
 {
