@@ -80,6 +80,11 @@ jobs:
           "${as_root[@]}" tests/run.sh only --analyzers "${targets[@]}"
           # The cache is saved without root.
           sudo chown -R "$USER" "$NUGET_PACKAGES"
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-${{ matrix.part }}
+          path: artifacts/test-logs
 
   # The full run detects failures that the selection misses. It uses no cache, so it also verifies a clean restore.
   full:
@@ -111,3 +116,8 @@ jobs:
           # If this fails, the next command lists the missing programs and fails too.
           "${as_root[@]}" tests/run.sh install "${stages[@]}" || true
           "${as_root[@]}" tests/run.sh full "${stages[@]}"
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-full
+          path: artifacts/test-logs

@@ -79,6 +79,11 @@ jobs:
           init-shell: none
       - run: tests/run.sh install pods
       - run: tests/run.sh pods
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-pods
+          path: artifacts/test-logs
 
   # The full run starts no SQL Server, so these tests have a job of their own.
   sqlserver:
@@ -119,6 +124,11 @@ jobs:
           SQLSERVER_CONNECTION_STRING: >-
             Server=127.0.0.1,1433;User ID=sa;Password=Only-for-tests-1;TrustServerCertificate=true;MultipleActiveResultSets=${{ matrix.mars }}
           SQLSERVER_READ_COMMITTED_SNAPSHOT: ${{ matrix.read-committed-snapshot }}
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-sqlserver-${{ matrix.mars }}-${{ matrix.read-committed-snapshot }}
+          path: artifacts/test-logs
 
   # The report is informational and has no threshold, so this job stays in this workflow.
   coverage:
@@ -155,3 +165,8 @@ jobs:
         with:
           name: coverage
           path: artifacts/coverage
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-coverage
+          path: artifacts/test-logs

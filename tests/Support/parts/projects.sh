@@ -32,11 +32,18 @@ tune_for_short_programs() {
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0 DOTNET_gcServer=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 }
 
+# The details of a failure include the output of the test, which has the logs of its servers.
+max_lines_per_failure=150
+
+limit_output() {
+  awk 'NR <= 1000 { print substr($0, 1, 1000) }'
+}
+
 # Runs the executable of a test project, and records its counts: run_tests TITLE PROJECT OUTPUT_FOLDER OPTION...
 # shellcheck disable=SC2154 # results.sh declares the options.
 run_tests() {
   local run status details runner=("${test_host:-dotnet}" "RedisLocking.$2.dll")
-  run=$(mktemp "${results:?}/run.XXXXXX")
+  run=$(mktemp "${results:?}/${1//[^A-Za-z0-9.]/-}.XXXXXX")
   if [ "${suite:-}" = ci ]; then
     # A hung test must not use up the time of the whole run. xunit names it at the end of the log, which the summary shows.
     runner=(timeout --foreground --verbose --signal=KILL 30m "${runner[@]}" -diagnostics -longRunning 300)
@@ -51,7 +58,10 @@ run_tests() {
   sed -i 's/\r$//' "$run.log"
 
   # The log also has what the applications under test write. xunit indents the details of a failure by six spaces.
-  details=$(awk '/^    [^ ].*\[(FAIL|SKIP)\]$|^ +\[.*(Failure|FATAL).*\]/ { shown = 1; print; next } !/^(      |$)/ { shown = 0 } shown' "$run.log")
+  details=$(awk -v limit=$max_lines_per_failure '
+    !/^(      |$)/ { left = 0 }
+    /^    [^ ].*\[(FAIL|SKIP)\]$|^ +\[.*(Failure|FATAL).*\]/ { left = limit }
+    left-- > 0' "$run.log" | limit_output)
   printf '\n== %s\n' "$1"
   if [ ${#options[@]} -gt 0 ]; then cat "$run.log"; elif [ -n "$details" ]; then echo "$details"; fi
   judge "$1" $status "$(sum_attribute assembly total "$run.xml")" "$(sum_attribute assembly passed "$run.xml")" \
@@ -65,8 +75,8 @@ run_dotnet_test() {
   status=$?
 
   if ${skips_fail:-false}; then reported+='|Skipped'; fi
-  details=$(awk -v start="^  ($reported) |[Tt]est [Rr]un.*[Aa]borted" \
-    '$0 ~ start { left = 15 } /^((Passed|Failed|Skipped)!|Results File)/ { left = 0 } left-- > 0' "$log")
+  details=$(awk -v limit=$max_lines_per_failure -v start="^  ($reported) |[Tt]est [Rr]un.*[Aa]borted" \
+    '$0 ~ start { left = limit } /^((Passed|Failed|Skipped)!|Results File)/ { left = 0 } left-- > 0' "$log" | limit_output)
   printf '\n== %s\n' "$1"
   grep -aE '^(Passed|Failed|Skipped)!' "$log"
   [ -z "$details" ] || echo "$details"

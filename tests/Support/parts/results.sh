@@ -7,7 +7,7 @@ options=()
 # record TITLE PASSED FAILED SKIPPED [DETAILS]
 record() {
   echo "$1: $2 passed, $3 failed, $4 skipped" >>"${results:?}/summary"
-  [ "$3" -eq 0 ] || head -n 60 <<<"FAILED: $1"$'\n'"${5:-}" >>"$results/failures"
+  [ "$3" -eq 0 ] || head -n 200 <<<"FAILED: $1"$'\n'"${5:-}" >>"$results/failures"
   return 0
 }
 
@@ -54,6 +54,16 @@ measure() {
   return $status
 }
 
+# Copies the logs and the reports of the test runners, because $results is deleted on exit.
+keep_logs() {
+  local folder
+  folder=artifacts/test-logs/$(date +%Y%m%d-%H%M%S)-$$
+  mkdir -p "$folder" || return
+  find "$results" -mindepth 1 -maxdepth 1 -regextype posix-extended -regex '.*(\.(log|xml|trx|txt)|/(summary|failures|durations))' \
+    -exec cp -r -t "$folder" {} +
+  echo "The logs of this run are in $folder."
+}
+
 # Prints the durations, one line for each run, then the failures once more, and then "N passed, N failed".
 # Fails unless a test passed and none failed.
 summarize() {
@@ -65,6 +75,7 @@ summarize() {
   # The names once more, because the details can be too long for a reader of the last lines.
   if [ -s "$results/failures" ]; then
     echo
+    keep_logs
     grep -ashE '\[FAIL\]$' "$results"/*.log | head -n 30
     grep -a '^FAILED: ' "$results/failures"
   fi

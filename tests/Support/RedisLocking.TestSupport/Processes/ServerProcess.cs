@@ -27,6 +27,7 @@ public sealed partial class ServerProcess : IRunningServer
         _process = command.Start(redirectInput: true, launcher: ["/bin/sh", "-c", LoggingLauncher, "sh", logFile]);
         _logFile = logFile;
         _ownsLogFile = ownsLogFile;
+        ServerLogs.OnServerStarted(logFile, command);
     }
 
     private ServerProcess(Process interactiveProcess) => _process = interactiveProcess;
@@ -138,6 +139,8 @@ public sealed partial class ServerProcess : IRunningServer
     {
         await KillAsync();
         _process.Dispose();
+        if (_logFile is not null)
+            ServerLogs.OnServerStopped(_logFile);
         if (_ownsLogFile)
             File.Delete(_logFile!);
     }
