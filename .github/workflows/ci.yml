@@ -74,6 +74,8 @@ jobs:
         run: |
           read -ra targets <<<"$TARGETS"
           as_root=(sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "NUGET_PACKAGES=$NUGET_PACKAGES")
+          # A hung test is stopped before the timeout of the job, so that the summary is printed and the logs are uploaded.
+          as_root+=("TEST_DEADLINE=$(($(date +%s) + 80 * 60))")
           mkdir -p "$NUGET_PACKAGES"
           # If this fails, the next command lists the missing programs and fails too.
           "${as_root[@]}" tests/run.sh install "${targets[@]}" || true

@@ -18,6 +18,9 @@ unset REDIS_TEST_IMAGE
 # shellcheck disable=SC2034 # results.sh reads it.
 skips_fail=true
 
+# The time limit of each test runner. On two busy cores, a project can take well over 10 minutes.
+export TEST_RUNNER_SECONDS=${TEST_RUNNER_SECONDS:-1800}
+
 if [ $# -gt 0 ]; then
   run_command suite ci "$@"
   return

@@ -42,8 +42,8 @@ run_cases() {
   local status total failed xml=$results/cases.xml log=$results/cases.log
   printf '\n== Client tests\n'
   # They mostly wait, so more of them run at a time than there are cores.
-  "$python_tools/pytest" tests/System/clients --quiet --numprocesses 6 --dist worksteal --basetemp "$results/pytest" --junitxml "$xml" \
-    "${options[@]}" </dev/null | tee "$log"
+  run_with_time_limit "${TEST_RUNNER_SECONDS:-0}" "$python_tools/pytest" tests/System/clients --quiet --numprocesses 6 --dist worksteal \
+    --basetemp "$results/pytest" --junitxml "$xml" "${options[@]}" </dev/null | tee "$log"
   status=$?
   total=$(sum_attribute testsuite tests "$xml")
   failed=$(($(sum_attribute testsuite failures "$xml") + $(sum_attribute testsuite errors "$xml")))

@@ -8,7 +8,7 @@
 # The output goes to a file, because a build server could keep a pipe open.
 run_demo() {
   local status
-  env -u StrictBuild -u CI timeout --foreground 10m dotnet run --project samples/DuplicateRegistrations >"${results:?}/demo.txt" 2>&1
+  run_with_time_limit 600 env -u StrictBuild -u CI dotnet run --project samples/DuplicateRegistrations >"${results:?}/demo.txt" 2>&1
   status=$?
   cat "$results/demo.txt"
   return $status

@@ -10,7 +10,7 @@ lanes=2
 # build_solution SOLUTION [MSBUILD_OPTION]...
 build_solution() {
   # The first generation of the heap is 64 MB, because the compiler allocates much that it soon drops.
-  DOTNET_GCgen0size=4000000 nice -n 19 dotnet build "$@" --configuration Release --nologo -v quiet \
+  DOTNET_GCgen0size=4000000 run_with_time_limit 0 nice -n 19 dotnet build "$@" --configuration Release --nologo -v quiet \
     -p:Precompile="${precompiles:-true}" >"${results:?}/build.txt" 2>&1 </dev/null && return
   cat "$results/build.txt"
   record "the build" 0 1 0 "$(awk '!seen[$0]++' "$results/build.txt")"

@@ -39,18 +39,23 @@ limit_output() {
   awk 'NR <= 1000 { print substr($0, 1, 1000) }'
 }
 
+# In a run with a time limit, xunit logs the tests that run for this long, so that the summary can name a hung test.
+long_test_seconds=60
+
+has_time_limit() {
+  [ -n "${TEST_RUNNER_SECONDS:-}${TEST_DEADLINE:-}" ]
+}
+
 # Runs the executable of a test project, and records its counts: run_tests TITLE PROJECT OUTPUT_FOLDER OPTION...
 # shellcheck disable=SC2154 # results.sh declares the options.
 run_tests() {
   local run status details runner=("${test_host:-dotnet}" "RedisLocking.$2.dll")
   run=$(mktemp "${results:?}/${1//[^A-Za-z0-9.]/-}.XXXXXX")
-  if [ "${suite:-}" = ci ]; then
-    # A hung test must not use up the time of the whole run. xunit names it at the end of the log, which the summary shows.
-    runner=(timeout --foreground --verbose --signal=KILL 30m "${runner[@]}" -diagnostics -longRunning 300)
-  fi
+  if has_time_limit; then runner+=(-diagnostics -longRunning "$long_test_seconds"); fi
   (
     cd "$(project_folder "$2")/bin/Release/$3" &&
-      nice -n "${niceness:-0}" "${runner[@]}" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
+      run_with_time_limit "${TEST_RUNNER_SECONDS:-0}" nice -n "${niceness:-0}" \
+        "${runner[@]}" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
   ) >"$run.log" 2>&1 </dev/null
   status=$?
 
@@ -70,8 +75,10 @@ run_tests() {
 
 # Runs the README's command on the Release build: run_dotnet_test TITLE [ARGUMENT]...
 run_dotnet_test() {
-  local log=$results/$1.log status details files reported=Failed
-  "${test_host:-dotnet}" test "${@:2}" --configuration Release --no-build --logger trx --results-directory "$results/$1.trx" >"$log" 2>&1 </dev/null
+  local log=$results/$1.log status details files reported=Failed settings=()
+  if has_time_limit; then settings=(-- xUnit.DiagnosticMessages=true "xUnit.LongRunningTestSeconds=$long_test_seconds"); fi
+  run_with_time_limit "${TEST_RUNNER_SECONDS:-0}" "${test_host:-dotnet}" test "${@:2}" --configuration Release --no-build \
+    --logger trx --results-directory "$results/$1.trx" "${settings[@]}" >"$log" 2>&1 </dev/null
   status=$?
 
   if ${skips_fail:-false}; then reported+='|Skipped'; fi

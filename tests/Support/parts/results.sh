@@ -11,12 +11,26 @@ record() {
   return 0
 }
 
+# Prints the tests in xunit's last report of long-running tests: list_hung_tests LOG
+list_hung_tests() {
+  # A report has a line for each test. A gap or a repeated name starts the next report.
+  awk -F ', Elapsed: ' 'sub(/.*\[Long Running Test\] /, "STILL RUNNING: ") {
+      if (NR > last + 1 || index(report, $1)) report = ""
+      report = report $0 "\n"
+      last = NR
+    }
+    END { printf "%s", report }' "$1"
+}
+
 # Records the counts of a test runner, and fails it for a skip, a crash or an empty run: judge TITLE EXIT_CODE TOTAL PASSED FAILED LOG DETAILS
 judge() {
   local title=$1 status=$2 total=$3 passed=$4 failed=$5 log=$6 details=$7 skipped=$(($3 - $4 - $5))
   echo "$passed passed, $failed failed, $skipped skipped"
+  if [ "$status" -eq 124 ] || [ "$status" -eq 137 ]; then
+    failed=$((failed + 1))
+    details=$(printf '%s\n' "The test runner exceeded its time limit or was killed." "$(list_hung_tests "$log")" "$details" "$(tail -n 20 "$log")")
   # Options of the caller may select no test.
-  if [ "$failed" -eq 0 ] && { [ "$status" -ne 0 ] || [ $((total + ${#options[@]})) -eq 0 ]; }; then
+  elif [ "$failed" -eq 0 ] && { [ "$status" -ne 0 ] || [ $((total + ${#options[@]})) -eq 0 ]; }; then
     failed=1 details="The test runner exited with code $status after $total tests."$'\n'$(tail -n 50 "$log")
   fi
   if [ "$skipped" -gt 0 ] && ${skips_fail:-false}; then
@@ -44,10 +58,31 @@ check_program() {
   record "$1" $((1 - failed)) $failed 0 "$said"
 }
 
-# Runs a command, and records its duration for the summary: measure TITLE COMMAND...
+# Runs a program, and stops it after SECONDS or at TEST_DEADLINE, which is a Unix time. 0 means no limit: run_with_time_limit SECONDS PROGRAM...
+run_with_time_limit() {
+  local seconds=$1 remaining
+  if [ -n "${TEST_DEADLINE:-}" ]; then
+    remaining=$((TEST_DEADLINE - $(date +%s)))
+    [ "$remaining" -gt 0 ] || remaining=1
+    if [ "$seconds" -eq 0 ] || [ "$remaining" -lt "$seconds" ]; then seconds=$remaining; fi
+  fi
+
+  if [ "$seconds" -eq 0 ]; then
+    "${@:2}"
+  else
+    # The interrupt lets the program stop its child processes. The exit code is 124, or 137 if the program had to be killed.
+    timeout --foreground --verbose --signal=INT --kill-after=15 "$seconds" "${@:2}"
+  fi
+}
+
+# Runs a command, and records its duration for the summary. After TEST_DEADLINE, it records a failure instead: measure TITLE COMMAND...
 measure() {
   local began status
   began=$(date +%s)
+  if [ -n "${TEST_DEADLINE:-}" ] && [ "$began" -ge "$TEST_DEADLINE" ]; then
+    record "$1" 0 1 0 "The step was not started, because the deadline of the run had passed."
+    return 1
+  fi
   "${@:2}"
   status=$?
   echo "$1: $(($(date +%s) - began)) s, from $((began - ${started:?})) s" >>"$results/durations"
@@ -77,7 +112,7 @@ summarize() {
     echo
     keep_logs
     grep -ashE '\[FAIL\]$' "$results"/*.log | head -n 30
-    grep -a '^FAILED: ' "$results/failures"
+    grep -aE '^(FAILED|STILL RUNNING): ' "$results/failures"
   fi
   awk '{ passed += $(NF - 5); failed += $(NF - 3) } END { print passed + 0 " passed, " failed + 0 " failed"; exit failed || !passed }' "$results/summary"
 }

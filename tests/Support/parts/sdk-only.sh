@@ -35,7 +35,7 @@ test_arguments=()
 if [ -n "$project" ]; then
   test_arguments=("$(get_project_file "$project")")
 else
-  check_program "sdk-only demo" . "$sandbox" run --project samples/DuplicateRegistrations --configuration Release --no-build
+  check_program "sdk-only demo" . run_with_time_limit 600 "$sandbox" run --project samples/DuplicateRegistrations --configuration Release --no-build
 fi
 test_host=$sandbox skips_fail=false run_dotnet_test sdk-only "${test_arguments[@]}"
 
