@@ -26,9 +26,11 @@ if [ $# -gt 0 ]; then
   return
 fi
 
+[ -z "${INSTALL_SECONDS:-}" ] || echo "the installation: $INSTALL_SECONDS s, before the start" >>"${results:?}/durations"
+
 require ci
 measure lint run_command lint
-run_command kubernetes scripts
+measure "kubernetes scripts" run_command kubernetes scripts
 run_command suite ci
 
 # The short commands come last, because they use the build of the suite.

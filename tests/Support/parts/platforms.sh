@@ -32,7 +32,7 @@ get_stage_project() {
 build_stages() {
   local stage filter=${results:?}/$command_name.slnf
   for stage in "${stages[@]}"; do get_stage_project "$stage"; done | print_solution_filter >"$filter"
-  build_solution "$filter" "$@" || exit "${stopped:?}"
+  measure "the build for $command_name" build_solution "$filter" "$@" || exit "${stopped:?}"
 }
 
 # run_stages TEST_OUTPUT_FOLDER [XUNIT_OPTION]...
