@@ -24,5 +24,24 @@ internal sealed class StalledClient : IDisposable
         return stalled;
     }
 
+    /// <summary>Determines whether the service has closed the connection. This receives the pending data, so the client is no longer stalled.</summary>
+    public async Task<bool> IsDisconnectedAsync()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        try
+        {
+            await _client.GetStream().CopyToAsync(Stream.Null, timeout.Token);
+            return true;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
     public void Dispose() => _client.Dispose();
 }

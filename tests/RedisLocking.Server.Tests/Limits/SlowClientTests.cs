@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Limits;
@@ -22,6 +23,7 @@ public sealed class SlowClientTests : IAsyncLifetime
     private static readonly string LargeValue = new('a', 1_000_000);
 
     private readonly FakeTimeProvider _time = new();
+    private readonly RecordedLog _log = new(LogLevel.Warning);
     private TestService _service = null!;
 
     private BodyMemory Memory => _service.Services.GetRequiredService<BodyMemory>();
@@ -30,7 +32,7 @@ public sealed class SlowClientTests : IAsyncLifetime
     {
         _service = await TestService.StartAsync("Development", [], services => services
             .AddSingleton<TimeProvider>(_time)
-            .AddSingleton(_ => TestMemory.Create(Budget, _time))
+            .AddSingleton(_ => new BodyMemory(Budget, _time, new SlowClients(_time, _log.CreateLogger<SlowClients>())))
             .Configure<KestrelServerOptions>(DisableMinDataRate)
             .Configure<SocketTransportOptions>(UseSmallSendBuffer));
         await _service.Http.PutAsync("/v1/changes");
@@ -38,14 +40,18 @@ public sealed class SlowClientTests : IAsyncLifetime
         await _service.Http.PutAsync("/v1/kv/large", LargeValue, ("If-None-Match", "*"));
     }
 
-    public ValueTask DisposeAsync() => _service.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _service.DisposeAsync();
+        _log.Dispose();
+    }
 
     [Fact]
     public async Task Stalled_download_is_aborted_when_another_request_needs_its_memory()
     {
         using var client = await StalledClient.StartAsync(_service, "GET /v1/kv/large");
 
-        await ShouldCompleteAfterDisconnectAsync(Memory.ReserveResponseAsync(new DefaultHttpContext(), Budget).AsTask());
+        await ShouldCompleteAfterDisconnectAsync(client, Memory.ReserveResponseAsync(new DefaultHttpContext(), Budget).AsTask());
     }
 
     [Fact]
@@ -55,7 +61,7 @@ public sealed class SlowClientTests : IAsyncLifetime
         using var client = await StalledClient.StartAsync(
             _service, "PUT /v1/kv/large", "If-Match: *", "Content-Type: application/json", $"Content-Length: {Megabyte}", "Expect: 100-continue");
 
-        await ShouldCompleteAfterDisconnectAsync(Memory.ReserveBodyAsync(new DefaultHttpContext(), Budget).AsTask());
+        await ShouldCompleteAfterDisconnectAsync(client, Memory.ReserveBodyAsync(new DefaultHttpContext(), Budget).AsTask());
     }
 
     [Fact]
@@ -66,7 +72,7 @@ public sealed class SlowClientTests : IAsyncLifetime
         Task<MemoryReservation> queued = null!;
         await Eventually.BecomesTrueAsync(TryQueueAsync, "the listener has reserved memory");
 
-        await AdvanceUntilAsync(() => queued.IsCompleted);
+        await AdvanceUntilAsync(client, () => queued.IsCompleted);
 
         (await queued).Dispose();
 
@@ -89,7 +95,7 @@ public sealed class SlowClientTests : IAsyncLifetime
 
         await _service.Http.PutAsync("/v1/kv/large", LargeValue, ("If-Match", "*"));
 
-        await AdvanceUntilAsync(() => waiters.Count == 0);
+        await AdvanceUntilAsync(client, () => waiters.Count == 0);
     }
 
     [Fact]
@@ -111,21 +117,37 @@ public sealed class SlowClientTests : IAsyncLifetime
         return socket;
     };
 
-    private async Task ShouldCompleteAfterDisconnectAsync(Task<MemoryReservation> queued)
+    private async Task ShouldCompleteAfterDisconnectAsync(StalledClient client, Task<MemoryReservation> queued)
     {
         queued.IsCompleted.ShouldBeFalse();
         _time.Advance(MemoryBudget.MaxTransferTime);
-        (await queued.WithTestTimeout()).Dispose();
+        await ExplainTimeoutAsync(client, queued.WithTestTimeout());
+        (await queued).Dispose();
     }
 
-    private Task AdvanceUntilAsync(Func<bool> condition)
+    private Task AdvanceUntilAsync(StalledClient client, Func<bool> condition)
     {
-        return Eventually.BecomesTrueAsync(AdvanceAndCheck, "the client is disconnected");
+        return ExplainTimeoutAsync(client, Eventually.BecomesTrueAsync(AdvanceAndCheck, "the request of the client has ended"));
 
         bool AdvanceAndCheck()
         {
             _time.Advance(TimeSpan.FromSeconds(1));
             return condition();
+        }
+    }
+
+    // The message distinguishes a service that didn't abort the request from an aborted request that didn't end.
+    private async Task ExplainTimeoutAsync(StalledClient client, Task wait)
+    {
+        try
+        {
+            await wait;
+        }
+        catch (TimeoutException timeout)
+        {
+            var warnings = string.Join(' ', _log.Lines.DefaultIfEmpty("none"));
+            var isDisconnected = await client.IsDisconnectedAsync();
+            throw new TimeoutException($"The client was {(isDisconnected ? "disconnected" : "not disconnected")}. Slow client warnings: {warnings}", timeout);
         }
     }
 }
