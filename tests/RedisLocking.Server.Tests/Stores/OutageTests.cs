@@ -14,6 +14,7 @@ public sealed class OutageTests
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, TestService.ShortDeadline);
         var acquired = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
+        acquired.Status.ShouldBe(HttpStatusCode.Created);
         redis.Pause();
 
         foreach (var response in await Task.WhenAll(
