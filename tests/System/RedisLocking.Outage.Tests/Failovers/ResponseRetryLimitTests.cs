@@ -23,6 +23,7 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
 
             (await replay.Content.ReadAsStringAsync()).ShouldBe("paid");
             _runCount.ShouldBe(1);
+            (await IsResponseStoredAsync()).ShouldBeTrue();
             await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("KEYS", "locks:{*}")).Items.Count == 0, "the key's lock is released");
         });
 
@@ -53,6 +54,18 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         await ((IAsyncDisposable)locks).DisposeAsync();
     }
 
+    private async Task<bool> IsResponseStoredAsync()
+    {
+        foreach (var key in (await Server.CliAsync("KEYS", "*")).Texts.OfType<string>())
+        {
+            var isHash = (await Server.CliAsync("TYPE", key)).Text == "hash";
+            if (isHash && (await Server.CliAsync("HEXISTS", key, "answer")).Number == 1)
+                return true;
+        }
+
+        return false;
+    }
+
     private async Task RejectWritesAsync() => await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
 
     private async Task ShouldRespondAsync(TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault, Func<HttpClient, Task>? afterResponse = null)
@@ -78,6 +91,7 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         using var response = await http.PostAsync("/payments", content: null).WithTestTimeout();
 
         (await response.Content.ReadAsStringAsync()).ShouldBe("paid");
+        (await IsResponseStoredAsync()).ShouldBeFalse();
         if (afterResponse is not null)
             await afterResponse(http);
     }
