@@ -12,7 +12,6 @@ public sealed class IdempotencyOptions
     /// With <c>AddRedisLocks</c>, this policy accepts requests without a key, waits 30 seconds for a running request, and allows a body of 30 MB. A new
     /// <see cref="IdempotencyPolicy"/> has other defaults, so copy the current policy in a <c>with</c> expression to change a setting.
     /// </remarks>
-    /// <remarks>With <c>AddRedisLocks</c>, it doesn't require a key, waits 30 seconds, and accepts 30 MB.</remarks>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public IdempotencyPolicy DefaultPolicy
     {
