@@ -92,7 +92,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
     private RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
     {
         var error = FindUnregistered(endpoint)
-            .Select(attribute => attribute.FindError(services))
+            .Select(attribute => attribute.GetErrorOrWarn(services))
             .OfType<string>()
             .FirstOrDefault();
         if (error is not null)

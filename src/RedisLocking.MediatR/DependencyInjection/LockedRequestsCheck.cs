@@ -77,7 +77,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         if (settingsError is not null)
             return settingsError;
 
-        var message = RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)?.FindError(services);
+        var message = RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)?.GetErrorOrWarn(services);
         return message is null ? null : new InvalidOperationException(message);
     }
 

@@ -63,7 +63,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services));
 
         // If there is no error, the application's own code reads the attribute and acquires the lock.
-        var errorMessage = UnenforcedAttributeUsage.ForRequest(request).FindError(services);
+        var errorMessage = UnenforcedAttributeUsage.ForRequest(request).GetErrorOrWarn(services);
         if (errorMessage is null)
             return null;
         if (!TestHost.IsTestWithoutHost(services))

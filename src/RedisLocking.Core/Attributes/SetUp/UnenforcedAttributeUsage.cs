@@ -34,7 +34,7 @@ internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Na
     {
         var errors = attributes
             .Distinct()
-            .Select(attribute => attribute.FindError(services))
+            .Select(attribute => attribute.GetErrorOrWarn(services))
             .OfType<string>()
             .ToList();
         if (errors.Count > 0)
@@ -47,7 +47,7 @@ internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Na
     /// metadata of an assembly suggests it, for example because the assembly reads a property of the attribute. In that case, a warning is logged. An
     /// unenforced <c>[Fenced]</c> attribute is always an error.
     /// </remarks>
-    public string? FindError(IServiceProvider services)
+    public string? GetErrorOrWarn(IServiceProvider services)
     {
         // Application code that acquires the locks doesn't begin fenced transactions, so [Fenced] is always an error.
         if (Name == Fenced)
