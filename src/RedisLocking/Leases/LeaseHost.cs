@@ -42,6 +42,9 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Gets the connection to the Redis server that stores the locks, or null for a quorum.</summary>
     public RedisConnection? Connection { get; init; }
 
+    /// <summary>Gets whether the locks are stored on a quorum of servers, each of which has its own connection.</summary>
+    public bool IsQuorum => Connection is null;
+
     /// <summary>Gets the component that links the spans of waiters to the spans of holders.</summary>
     public HolderTraces? Traces { get; init; }
 

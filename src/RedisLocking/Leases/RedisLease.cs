@@ -177,8 +177,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
         // Notify the owner now, so that it sends the next acquire attempt without waiting for the reply to the release. With a quorum, the owner
         // must wait, because the reply indicates whether other processes are waiting and should try first.
-        var isQuorum = Host.Connection is null;
-        if (_entry.HasEnded && !isQuorum)
+        if (_entry.HasEnded && !Host.IsQuorum)
             _entry.Owner.OnReleased(_entry);
         return true;
     }
