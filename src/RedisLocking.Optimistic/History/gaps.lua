@@ -1,11 +1,13 @@
--- Finds out which readers lack changes that the history has removed (see History/trim.lua).
+-- Finds the gaps in the history, which are the changes that were removed (see History/trim.lua) before a reader could read them.
 --
 -- KEYS     of the calling script: the revision, whose name the function gets
 -- ARGV     none
 -- Returns  find_gaps(revision_key, after, dropped, is_wanted)
---              the gaps after an id, each a table of an application's key and an id. A reader of that entry lacks a change if it
---              is before the id. The empty key stands for all entries. dropped is the field of the history, and is_wanted tells
---              whether a key matters at an id.
+--              a list of gaps, each { key, id }: changes of that application key may be missing up to that change ID. An empty
+--              key represents all entries.
+--              after      the ID of the reader's position. Gaps that end at or before it are omitted
+--              dropped    the ID of the newest removed change, from the history's field of that name
+--              is_wanted  a function(key, id) that returns whether the reader needs the changes of that key
 -- Undeclared  the keys of the history
 -- Needs    Transactions/revision.lua, History/keep.lua
 local function find_gaps(revision_key, after, dropped, is_wanted)
