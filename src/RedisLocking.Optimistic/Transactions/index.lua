@@ -49,11 +49,14 @@ local function load_index()
     return prefix .. ':{' .. string.gsub(name, '[%%{}]', { ['%'] = '%25', ['{'] = '%7B', ['}'] = '%7D' }) .. '}'
   end
 
+  -- ZADD takes a score before each member. ZREM takes only the members, so its score is nil.
   local function add_members(arguments, entry_key, score)
     local name = name_of(entry_key)
     local group = group_of(name)
     for _, member in ipairs({ 'k' .. name, group and 'g' .. group .. '}' .. name }) do
-      arguments[#arguments + 1] = score
+      if score then
+        arguments[#arguments + 1] = score
+      end
       arguments[#arguments + 1] = member
     end
   end
