@@ -12,7 +12,7 @@ public sealed class ServerLogsTests(ITestOutputHelper output)
 
         var lines = output.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines[0].ShouldBe("--- Log of seq 1001 1100");
-        lines[^1].ShouldBe("1100");
+        lines[^1].ShouldBe("| 1100");
         lines.Length.ShouldBe(1 + ServerLogs.MaxLines);
     }
 
@@ -27,6 +27,17 @@ public sealed class ServerLogsTests(ITestOutputHelper output)
         // The server has outlived the test that started it, like the server of a fixture.
         ServerLogs.OnTestMethodEnded(TestContext.Current.Test!, hasFailed: true);
         output.Output.ShouldContain("--- Log of the shared server seq 1001 1100");
+    }
+
+    [Fact]
+    public async Task Text_that_is_invalid_in_the_XML_report_is_replaced_in_the_test_output()
+    {
+        var server = ServerProcess.Start(new Command("printf", @"a]]>b\033[1m\000\377"));
+        await server.WaitForExitAsync();
+
+        await server.DisposeAsync();
+
+        output.Output.ShouldEndWith("| a]] >b?[1m??\n");
     }
 
     private static async Task<ServerProcess> RunServerAsync()

@@ -44,9 +44,9 @@ internal static class ServerLogs
         try
         {
             var lines = File.ReadLines(logFile).TakeLast(MaxLines).ToList();
-            output.WriteLine(Truncate($"--- Log of {(server.Owner is null ? "the shared server " : "")}{server.CommandLine}"));
+            output.WriteLine(Sanitize($"--- Log of {(server.Owner is null ? "the shared server " : "")}{server.CommandLine}"));
             foreach (var line in lines)
-                output.WriteLine(Truncate(line));
+                output.WriteLine(Sanitize($"| {line}"));
         }
         catch (Exception exception) when (exception is IOException or InvalidOperationException)
         {
@@ -54,7 +54,12 @@ internal static class ServerLogs
         }
     }
 
-    private static string Truncate(string line) => line.Length > MaxLineLength ? line[..MaxLineLength] : line;
+    // xunit writes the output of every test to a CDATA section of its XML report, and fails the run if the text isn't valid there.
+    private static string Sanitize(string line)
+    {
+        var printable = line.Take(MaxLineLength).Select(character => character is '\t' or (>= ' ' and <= '~') ? character : '?');
+        return string.Concat(printable).Replace("]]>", "]] >", StringComparison.Ordinal);
+    }
 
     /// <summary>Describes a running server. The owner is the test that started it, or null if any test can use it.</summary>
     private sealed record Server(string CommandLine, ITest? Owner);
