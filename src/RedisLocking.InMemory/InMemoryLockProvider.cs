@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using RedisLocking.Acquisition;
 using RedisLocking.Administration;
-using RedisLocking.Contention;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;

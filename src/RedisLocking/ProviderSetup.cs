@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Acquisition;
 using RedisLocking.Availability;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Development;
 using RedisLocking.Core.Locks.Flows;
@@ -47,7 +47,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     /// <summary>Gets the source of the random retry delays for a quorum's waiters.</summary>
     public Random Random { get; init; } = Random.Shared;
 
-    /// <inheritdoc cref="ContentionServices.StripeCount"/>
+    /// <inheritdoc cref="AcquisitionServices.StripeCount"/>
     public int StripeCount { get; init; } = 64;
 
     /// <inheritdoc cref="ThreadPoolProbe.WasStarved"/>

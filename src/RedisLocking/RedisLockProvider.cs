@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Acquisition;
 using RedisLocking.Administration;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Elections;
@@ -72,7 +72,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private readonly Sweeper _sweeper;
     private readonly KeySpace _keys;
     private readonly WakeChannel _wakeChannel;
-    private readonly ContentionServices _services;
+    private readonly AcquisitionServices _services;
     private readonly LockTable _table;
     private readonly ReplicaAcks? _acks;
     private readonly HoldOff? _holdOff;
@@ -159,7 +159,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             _messageConnection, clock, _host.Wheel, wakeChannelName, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
         if (_messageConnection != _connection)
             _connection.WhenChanged(_wakeChannel.Probe.Reset);
-        _services = new ContentionServices(_host, ids, _wakeChannel, _sweeper, options)
+        _services = new AcquisitionServices(_host, ids, _wakeChannel, _sweeper, options)
         {
             Acks = _acks,
             Overload = setup.CreateOverloadPolicy(),

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Acquisition;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Deadlocks;
@@ -41,7 +41,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private readonly ServerRejoin _rejoin;
     private readonly UnusedServerAdmission _unusedServers;
     private readonly QuorumServer[] _servers;
-    private readonly ContentionServices _services;
+    private readonly AcquisitionServices _services;
     private readonly LockTable _table;
     private readonly QuorumKind _mutex;
     private int _closed;
@@ -87,7 +87,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         var reportStores = _servers
             .OrderBy(server => server.Name, StringComparer.Ordinal)
             .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
-        _services = new ContentionServices(_host, ids, _freedChannel, _sweeper, _options)
+        _services = new AcquisitionServices(_host, ids, _freedChannel, _sweeper, _options)
         {
             StripeCount = setup.StripeCount,
             Deadlocks = new DeadlockDetector([.. reportStores], _host, ids.Random),

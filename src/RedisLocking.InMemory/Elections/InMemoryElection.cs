@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Elections;
 

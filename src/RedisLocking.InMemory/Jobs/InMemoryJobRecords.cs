@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -9,7 +9,7 @@ namespace RedisLocking.DetachedLeases;
 /// Represents the lock type of a detached lease that this process renews after a call to <see cref="RedisDetachedLease.HoldAsync"/>. It behaves like
 /// the underlying lock type, except that callers don't share a coordinator, because multiple callers can hold the same detached lease concurrently.
 /// </summary>
-internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, ContentionServices services)
+internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, AcquisitionServices services)
     : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.ScriptStore, services)
 {
     public override bool IsSharedInProcess => false;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
@@ -11,7 +11,7 @@ namespace RedisLocking.DetachedLeases;
 /// A <em>detached lease</em> isn't tied to a process: any process that has its <em>handle</em> can renew or release it. To <em>sweep</em> an ID is to remove
 /// it from Redis in the background, with retries.
 /// </remarks>
-internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKeys keys, LockTable table, ContentionServices services) : IDetachedLease
+internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKeys keys, LockTable table, AcquisitionServices services) : IDetachedLease
 {
     private string? _leaseId;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Deadlocks;
@@ -16,7 +16,7 @@ namespace RedisLocking.Elections;
 /// proclaiming. Redis associates that value with the lease ID, so each leadership needs its own ID. Unlike a regular mutex, the lock is therefore
 /// never passed directly to another caller in the same process.
 /// </summary>
-internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: LockKinds.Election)
+internal class ElectionKind(LockStore store, AcquisitionServices services) : MutexKind(store, services, KindSuffix.Election, name: LockKinds.Election)
 {
     /// <summary>Gets null, which disables deadlock detection, because a campaign can wait indefinitely and has no way to report a conflict.</summary>
     public override DeadlockDetector? Deadlocks => null;

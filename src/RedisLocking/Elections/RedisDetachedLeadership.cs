@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Elections;
 using RedisLocking.DetachedLeases;
@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Elections;
 
 /// <summary>Represents a detached leadership in Redis.</summary>
-internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind kind, LockKeys keys, LockTable table, ContentionServices services)
+internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind kind, LockKeys keys, LockTable table, AcquisitionServices services)
     : RedisDetachedLease(grant, kind, keys, table, services), IDetachedLeadership
 {
     private readonly ElectionKind _election = kind;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Acquisition;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Scripting;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
@@ -10,7 +10,7 @@ namespace RedisLocking.Elections;
 /// Represents an election whose leaderships are tied to a session. In Redis, they're regular leaderships with separate keys and renewals, so they're
 /// compatible with library versions that don't support elections in sessions.
 /// </summary>
-internal sealed class SessionElectionKind(RedisSession session, LockStore store, ContentionServices services) : ElectionKind(store, services)
+internal sealed class SessionElectionKind(RedisSession session, LockStore store, AcquisitionServices services) : ElectionKind(store, services)
 {
     public override LockEntry? Session => session.Entry;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Leases;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Leases;

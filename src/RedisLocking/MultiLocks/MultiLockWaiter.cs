@@ -1,5 +1,5 @@
 using System.Threading.Tasks.Sources;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Leases;

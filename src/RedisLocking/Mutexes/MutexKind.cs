@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Mutexes;
 
 /// <summary>Represents the mutex lock type, which is <c>SET NX PX</c> with a fencing token.</summary>
-internal class MutexKind(LockStore store, ContentionServices services, string idSuffix = "", string name = LockKinds.Mutex)
+internal class MutexKind(LockStore store, AcquisitionServices services, string idSuffix = "", string name = LockKinds.Mutex)
     : ScriptedKind(name, idSuffix, store, services)
 {
     /// <summary>The suffix that is appended to the ID in the lock's value if another process is waiting or the lock is pinned.</summary>

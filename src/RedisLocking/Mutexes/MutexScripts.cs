@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Mutexes;

@@ -2,10 +2,10 @@
 -- before leave.lua, which handles all other cases.
 --
 -- KEYS     as in Mutexes/leave.lua
--- ARGV     as in Mutexes/leave.lua, followed by those of Contention/minhold.lua
+-- ARGV     as in Mutexes/leave.lua, followed by those of Acquisition/minhold.lua
 -- Returns  1 if the lease held the lock, or nothing if the script continues
 -- Late     After the first copy, no call under the id of the lease finds it. A late first copy keeps the lock longer by its delay.
--- Needs    Scripting/layout.lua, Waiting/alert.lua, Contention/minhold.lua
+-- Needs    Scripting/layout.lua, Waiting/alert.lua, Acquisition/minhold.lua
 do
   -- MGET returns nothing for a key of another type.
   local holder = redis.call('MGET', KEYS[1])[1]

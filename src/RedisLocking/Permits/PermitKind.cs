@@ -1,11 +1,11 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Permits;
 
 /// <summary>Represents a lock type that multiple callers can hold concurrently: a reader-writer lock or a semaphore.</summary>
-internal class PermitKind(string name, string idSuffix, LockStore store, ContentionServices services) : ScriptedKind(name, idSuffix, store, services)
+internal class PermitKind(string name, string idSuffix, LockStore store, AcquisitionServices services) : ScriptedKind(name, idSuffix, store, services)
 {
     public override bool IsSharedInProcess => false;
 

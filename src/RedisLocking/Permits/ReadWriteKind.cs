@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Permits;
 
 /// <summary>Represents the read side or the write side of a reader-writer lock.</summary>
-internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks locks, LockStore store, ContentionServices services)
+internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks locks, LockStore store, AcquisitionServices services)
     : PermitKind(mode == LockMode.Read ? LockKinds.Read : LockKinds.Write, idSuffix, store, services)
 {
     private const int MaxReaderQueueEntries = 64;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
@@ -17,10 +17,10 @@ internal sealed class ReadWriteLocks
 {
     private readonly LockStore _store;
     private readonly RedisScript _downgrade;
-    private readonly ContentionServices _services;
+    private readonly AcquisitionServices _services;
     private readonly LockTable _table;
 
-    public ReadWriteLocks(LockStore store, RedisScript downgrade, ContentionServices services, LockTable table)
+    public ReadWriteLocks(LockStore store, RedisScript downgrade, AcquisitionServices services, LockTable table)
     {
         _downgrade = downgrade;
         _store = store;

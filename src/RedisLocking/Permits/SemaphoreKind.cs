@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 
@@ -8,7 +8,7 @@ namespace RedisLocking.Permits;
 /// Represents the semaphore lock type. If providers specify different numbers of permits, the number of the newest provider applies to all of them.
 /// Each provider that finds a different number in Redis logs a warning once.
 /// </summary>
-internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog mismatchLog, LockStore store, ContentionServices services)
+internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog mismatchLog, LockStore store, AcquisitionServices services)
     : PermitKind(LockKinds.Semaphore, KindSuffix.ForSemaphore(permits), store, services)
 {
     public override bool ExcludesItself => false;

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Scripting;
 
@@ -8,7 +8,7 @@ namespace RedisLocking.Permits;
 /// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease. A failed upgrade
 /// doesn't release the read lease.
 /// </summary>
-internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
+internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, AcquisitionServices services)
     : ReadWriteKind(LockMode.Write, GetIdSuffix(readerId), locks, store, services)
 {
     /// <summary>Gets false, because an upgrade must not queue behind other waiters, which are themselves waiting for its read lease.</summary>

@@ -2,10 +2,10 @@
 -- before leave.lua, which handles all other cases.
 --
 -- KEYS     as in Permits/leave.lua
--- ARGV     as in Permits/leave.lua, followed by those of Contention/minhold.lua
+-- ARGV     as in Permits/leave.lua, followed by those of Acquisition/minhold.lua
 -- Returns  1 if the lease held the lock, or nothing if the script continues
 -- Late     After the first copy, no call under the id of the lease finds it. A late first copy keeps the lock longer by its delay.
--- Needs    Waiting/alert.lua, Contention/minhold.lua, Permits/holders.lua
+-- Needs    Waiting/alert.lua, Acquisition/minhold.lua, Permits/holders.lua
 do
   local lock = KEYS[1]
   spread(lock)

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Quorum;
 
 /// <summary>Represents a mutex that a majority of independent Redis servers must grant.</summary>
-internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, idSuffix: "", store, services)
+internal sealed class QuorumKind(QuorumStore store, AcquisitionServices services) : LockKind(LockKinds.Mutex, idSuffix: "", store, services)
 {
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         throw new NotSupportedException(

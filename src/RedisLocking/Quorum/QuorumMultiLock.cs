@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Quorum;

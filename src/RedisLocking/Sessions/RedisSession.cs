@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Diagnostics;
@@ -27,7 +27,7 @@ internal sealed class RedisSession : ILockSession
 
     private readonly SessionLayout _layout;
     private readonly KeySpace _keys;
-    private readonly ContentionServices _services;
+    private readonly AcquisitionServices _services;
     private readonly RedisSessions _sessions;
     private readonly SessionKind _kind;
     private readonly LockTable _table;
@@ -63,7 +63,7 @@ internal sealed class RedisSession : ILockSession
     /// <param name="sessionStore">The store for the lease on the session's key.</param>
     /// <param name="services">The services that all lock types share.</param>
     /// <param name="sessions">The sessions of the provider.</param>
-    public RedisSession(SessionLayout layout, TimeSpan ttl, KeySpace keys, LockStore sessionStore, ContentionServices services, RedisSessions sessions)
+    public RedisSession(SessionLayout layout, TimeSpan ttl, KeySpace keys, LockStore sessionStore, AcquisitionServices services, RedisSessions sessions)
     {
         _layout = layout;
         _keys = keys;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.MultiLocks;
 using RedisLocking.Scripting;
 
@@ -12,7 +12,7 @@ internal sealed class RedisSessions
     private readonly LockScripts _sessionMutexScripts;
     private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
-    private readonly ContentionServices _services;
+    private readonly AcquisitionServices _services;
     private readonly RedisScript _sessionMultiLockScript;
     private readonly RedisScript _plainMultiLockScript;
     private volatile bool _closed;
@@ -22,7 +22,7 @@ internal sealed class RedisSessions
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     /// <param name="runner">Sends the scripts.</param>
     /// <param name="services">The services that all lock types share.</param>
-    public RedisSessions(LockStore mutexes, TimeSpan? holdOff, ScriptRunner runner, ContentionServices services)
+    public RedisSessions(LockStore mutexes, TimeSpan? holdOff, ScriptRunner runner, AcquisitionServices services)
     {
         _sessionStore = mutexes;
         _sessionMutexScripts = SessionScripts.For(holdOff);

@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 
@@ -13,7 +13,7 @@ namespace RedisLocking.Sessions;
 /// <param name="onLost">
 /// Called once if the session is lost. Runs on a timer, on the client's reader thread, or on the thread that detected the expiration.
 /// </param>
-internal sealed class SessionKind(LockStore store, ContentionServices services, Action<RedisLease> onLost)
+internal sealed class SessionKind(LockStore store, AcquisitionServices services, Action<RedisLease> onLost)
     : ScriptedKind(LockKinds.Session, idSuffix: "", store, services)
 {
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionLease(entry, token, onLost);

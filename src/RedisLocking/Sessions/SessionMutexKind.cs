@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
@@ -13,7 +13,8 @@ namespace RedisLocking.Sessions;
 /// <param name="store">The store for the session's locks.</param>
 /// <param name="services">The services that all lock types share.</param>
 /// <param name="onLost">Called for each lease that is lost.</param>
-internal sealed class SessionMutexKind(string name, string idSuffix, LockEntry session, LockStore store, ContentionServices services, Action<RedisLease> onLost)
+internal sealed class SessionMutexKind(
+    string name, string idSuffix, LockEntry session, LockStore store, AcquisitionServices services, Action<RedisLease> onLost)
     : MutexKind(store, services, idSuffix, name)
 {
     public override LockEntry? Session => session;

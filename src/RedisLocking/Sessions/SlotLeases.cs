@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -27,7 +27,7 @@ internal sealed class SlotLeases
     /// <param name="keySpace">Creates the Redis keys.</param>
     /// <param name="store">The store for regular mutexes.</param>
     /// <param name="services">The services that all lock types share.</param>
-    public SlotLeases(RedisSession session, LockTable table, KeySpace keySpace, LockStore store, ContentionServices services)
+    public SlotLeases(RedisSession session, LockTable table, KeySpace keySpace, LockStore store, AcquisitionServices services)
     {
         _session = session;
         _table = table;

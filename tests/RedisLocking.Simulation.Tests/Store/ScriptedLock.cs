@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using StackExchange.Redis;

@@ -1,5 +1,5 @@
+using RedisLocking.Acquisition;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
 using StackExchange.Redis;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Acquisition;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Permits;

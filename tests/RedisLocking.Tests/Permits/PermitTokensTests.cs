@@ -1,4 +1,4 @@
-using RedisLocking.Contention;
+using RedisLocking.Acquisition;
 
 namespace RedisLocking.Tests.Permits;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Acquisition;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Acquisition;
 using RedisLocking.Connections;
-using RedisLocking.Contention;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;
 using RedisLocking.Scripting;
-using RedisLocking.Timing;
 using RedisLocking.TestSupport;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Waiting;
 
