@@ -6,9 +6,9 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;

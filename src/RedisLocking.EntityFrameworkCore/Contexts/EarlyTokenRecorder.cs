@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

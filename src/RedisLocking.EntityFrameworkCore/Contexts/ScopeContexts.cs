@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Leases;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking;
 

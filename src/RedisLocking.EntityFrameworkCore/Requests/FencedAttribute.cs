@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Answers;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Requests;
 using RedisLocking.EntityFrameworkCore.SetUp;
 

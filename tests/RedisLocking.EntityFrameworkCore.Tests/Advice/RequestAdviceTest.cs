@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 using RedisLocking.TestSupport;
 using IsolationLevel = System.Data.IsolationLevel;
 

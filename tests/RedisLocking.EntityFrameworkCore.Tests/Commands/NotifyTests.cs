@@ -1,5 +1,5 @@
 using Npgsql;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Commands;

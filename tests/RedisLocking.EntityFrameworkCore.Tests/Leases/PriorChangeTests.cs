@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Leases;
 

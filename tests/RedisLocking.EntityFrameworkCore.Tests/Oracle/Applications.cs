@@ -62,7 +62,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         else
             services.AddDbContext<OracleDb>(ConfigureOptions, optionsLifetime: ServiceLifetime.Singleton);
 
-        if (fencing is Fencing.OwnTransactions or Fencing.AcquiredLease)
+        if (fencing is Fencing.AutomaticFence or Fencing.AcquiredLease)
             services.AddFence<OracleDb>();
         else if (fencing != Fencing.None)
             services.AddFencing<OracleDb>();

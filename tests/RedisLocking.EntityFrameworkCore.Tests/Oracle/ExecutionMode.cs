@@ -12,7 +12,7 @@ internal enum Fencing
     FencedAttribute,
 
     /// <summary><c>[Locked]</c> and <c>GuardOwnTransactions</c>.</summary>
-    OwnTransactions,
+    AutomaticFence,
 
     /// <summary>A lease from <c>ILockProvider</c> and <c>RunWithFenceAsync</c>.</summary>
     AcquiredLease,

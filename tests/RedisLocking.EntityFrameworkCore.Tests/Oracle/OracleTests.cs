@@ -13,7 +13,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
     private const int DefaultScenarios = 200;
     private const int SeedsPerProgressLine = 500;
 
-    private static readonly Fencing[] FencingModes = [Fencing.FencedAttribute, Fencing.OwnTransactions, Fencing.AcquiredLease];
+    private static readonly Fencing[] FencingModes = [Fencing.FencedAttribute, Fencing.AutomaticFence, Fencing.AcquiredLease];
 
     [Fact]
     [Tier.Campaign]

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 

@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RedisLocking.EntityFrameworkCore.SetUp;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 

@@ -1,4 +1,4 @@
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 

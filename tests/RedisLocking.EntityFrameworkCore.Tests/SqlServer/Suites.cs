@@ -1,7 +1,7 @@
+using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Tests.Contracts;
 using RedisLocking.EntityFrameworkCore.Tests.Leases;
 using RedisLocking.EntityFrameworkCore.Tests.Oracle;
-using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;

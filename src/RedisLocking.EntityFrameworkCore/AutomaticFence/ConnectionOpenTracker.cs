@@ -1,0 +1,69 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Tracks whether EF Core or the application opens the connection of a context. The application does so to send SQL without EF Core, for example with Dapper.
+/// </summary>
+/// <remarks>
+/// EF Core opens the connection for a query before it calls any command interceptor. However, it calls the concurrency detector before it opens the
+/// connection, so this class wraps that detector to determine whether an EF Core operation is running.
+/// </remarks>
+internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
+{
+    private static readonly Type DefaultDetectorType = FindDefaultDetectorType();
+    private static readonly ConditionalWeakTable<DbConnection, object?> ExpectedWithoutContext = [];
+
+    private readonly IConcurrencyDetector _detector = (IConcurrencyDetector)ActivatorUtilities.CreateInstance(services, DefaultDetectorType);
+    private readonly bool _detectsOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
+    private int _runningOperationCount;
+
+    /// <summary>Gets or sets whether EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
+    public bool ExpectsOpenByEF { get; set; }
+
+    /// <summary>Gets or sets whether EF Core is opening the connection, for its own operation or for the application's <c>OpenConnection</c> call.</summary>
+    public bool IsOpeningThroughEF { get; set; }
+
+    /// <summary>Gets or sets whether the application has opened the connection, and it is still open.</summary>
+    public bool IsOpenedByApplication { get; set; }
+
+    // If thread safety checks are disabled, EF Core doesn't call the detector. Whenever EF Core opens the connection, it's then assumed to do so for its
+    // own operation.
+    private bool IsOpeningForEFOperation => IsOpeningThroughEF && (ExpectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
+
+    /// <summary>Indicates that EF Core, not the application, is about to open the connection.</summary>
+    /// <remarks>This method is static because a HiLo value generator creates its command without a reference to the context.</remarks>
+    public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
+
+    /// <summary>Updates <see cref="IsOpenedByApplication"/> after the connection has opened.</summary>
+    public void OnOpened(DbConnection connection)
+    {
+        var wasExpected = ExpectedWithoutContext.Remove(connection);
+        IsOpenedByApplication = !IsOpeningForEFOperation && !wasExpected;
+    }
+
+    public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()
+    {
+        // Return a disposer for this instance instead of the inner detector's, so that the exit is also counted.
+        _ = _detector.EnterCriticalSection();
+        _runningOperationCount++;
+        return new(this);
+    }
+
+    public void ExitCriticalSection()
+    {
+        _runningOperationCount--;
+        _detector.ExitCriticalSection();
+    }
+
+    // The implementation type of EF Core's detector is internal, so it's looked up in the default service registrations.
+    private static Type FindDefaultDetectorType()
+    {
+        var core = new ServiceCollection();
+        new EntityFrameworkServicesBuilder(core).TryAddCoreServices();
+        return core.Single(service => service.ServiceType == typeof(IConcurrencyDetector)).ImplementationType!;
+    }
+}

@@ -1,0 +1,108 @@
+using System.Reflection;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+// This part keeps the token check of GetDbTransaction(), which is synchronous, from waiting for a connection pooler such as PgBouncer. Npgsql sends BEGIN
+// with the first statement of a transaction, so that statement waits for a server connection. If every thread of the pool blocks in it, the transactions
+// that have the server connections can't continue.
+//
+// The remedy is to await another statement first. That costs a round trip, and occupies a server connection from then on. If the handler then waits for
+// another system or a second connection, it can exceed the server's idle timeout or deadlock the pool. The remedy therefore applies only to an endpoint or
+// message type whose previous checks, behind a pooler, have directly followed the start of the transaction.
+internal sealed partial class ContextFence
+{
+    // Unlike a query, this statement creates no snapshot, and can precede SET TRANSACTION.
+    private const string StatementWithoutEffect = "SHOW transaction_read_only";
+
+    private static readonly TimeSpan LongBlockingTime = TimeSpan.FromSeconds(1);
+
+    // A delay up to the first limit enables the remedy, and is shorter than most calls to another system. A delay above the second limit suspends it. A delay
+    // in between changes nothing, because a burst can preempt a thread for that long, which is when the remedy is needed.
+    private static readonly TimeSpan MaxImmediateDelay = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxSchedulingDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Gets a value indicating whether the current request should call <see cref="WaitForServerConnectionAsync"/> in a new transaction.</summary>
+    public bool MayBlockOnPooler => options.BlockingRequests.ContainsCurrent;
+
+    /// <summary>Waits until the pooler has assigned a server connection to the current transaction, if there is one.</summary>
+    public async Task WaitForServerConnectionAsync(CancellationToken cancellationToken)
+    {
+        // Tenants of one context type can have different database providers.
+        if (!_checker.Rows.Provider.HasPoolers || GetCurrentTransaction() is not { HasSentStatement: false } transaction)
+            return;
+        if (transaction.FindSession(connection.DbConnection) is not { } session)
+            return;
+
+        transaction.HasSentStatement = true;
+        session.CommandTimeout = connection.CommandTimeout;
+        await session.ExecuteAsync(StatementWithoutEffect, [], cancellationToken).ConfigureAwait(false);
+        transaction.UnusedSince = ReadRequestClock();
+    }
+
+    /// <summary>Starts to measure the delay of the synchronous check. Call this wherever <see cref="WaitForServerConnectionAsync"/> could apply.</summary>
+    public void OnTransactionAvailable()
+    {
+        if (_transaction is { HasSentStatement: false } transaction)
+            transaction.UnusedSince = ReadRequestClock();
+    }
+
+    /// <summary>Returns how long the handler has left its transaction unused, or null if that wasn't being measured.</summary>
+    public TimeSpan? StopMeasuringDelay()
+    {
+        var delay = _transaction?.UnusedSince?.Elapsed;
+        _transaction?.UnusedSince = null;
+        return delay;
+    }
+
+    private static ClockReading? ReadRequestClock() =>
+        RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
+
+    /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
+    private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check, TimeSpan? delay)
+    {
+        if (delay > MaxSchedulingDelay)
+            options.BlockingRequests.OnDelayedCheck();
+
+        var start = new ClockReading(locks[0].Time);
+        var needsServerConnection = _checker.Rows.Provider.HasPoolers && check.Transaction is not { HasSentStatement: true };
+        try
+        {
+            await _checker.EnsureRowStateAsync(locks, check with { IsSynchronous = true }, CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (needsServerConnection)
+                OnThreadBlocked(locks[0], check.Transaction, start.Elapsed, wasImmediate: delay <= MaxImmediateDelay);
+        }
+    }
+
+    private void OnThreadBlocked(HeldLock held, GuardedTransaction? transaction, TimeSpan duration, bool wasImmediate)
+    {
+        if (transaction?.SessionId is long sessionId)
+        {
+            if (IsDirectConnectionTo(sessionId))
+                return;
+            if (wasImmediate)
+                options.BlockingRequests.OnImmediateCheck();
+        }
+
+        if (duration >= LongBlockingTime)
+            held.Request.WarnOnce(FencingLog.ThreadBlockedByCheck, Warnings.ContextName);
+    }
+
+    // A pooler gives its clients an invented process ID. NpgsqlConnection.ProcessID is public, but this package doesn't reference the driver.
+    private bool IsDirectConnectionTo(long sessionId)
+    {
+        var driverConnection = connection.DbConnection;
+        try
+        {
+            return driverConnection.GetType().GetProperty("ProcessID")?.GetValue(driverConnection) is int processId && processId == sessionId;
+        }
+        catch (TargetInvocationException)
+        {
+            return true; // The connection is broken, so there is no evidence of a pooler.
+        }
+    }
+}

@@ -1,0 +1,205 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Checks the fencing tokens of one context's locks against their rows in the fence table. For each <see cref="RowCheck"/>, it selects the locks that need a
+/// database round trip, passes them to a <see cref="TokenComparison"/>, and handles database errors. The context's connection must be open.
+/// </summary>
+/// <remarks>
+/// <em>Recording</em> a token writes it to the lock's row, so that previous lock holders can no longer commit. A <em>hidden transaction</em> is one that
+/// the library begins around a single command that would otherwise autocommit.
+/// </remarks>
+/// <param name="connection">The connection of the context.</param>
+/// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
+/// <param name="warnings">The warnings of the context.</param>
+internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? idleLimit, FenceWarnings warnings)
+{
+    private bool _hasSkippedCheck;
+
+    /// <summary>Specifies why the fence table can't be used, so that a check is skipped.</summary>
+    private enum SkipReason
+    {
+        None,
+
+        /// <summary>The connection or its transaction can't commit any write.</summary>
+        ReadOnly,
+
+        /// <summary>The database has no fence table, so no holder can have recorded a token in it. The request might be about to migrate it.</summary>
+        MissingTable,
+    }
+
+    public FenceRows Rows => field ??= new FenceRows(connection);
+
+    public KnownRows KnownRows { get; } = new(connection);
+
+    public FenceWarnings Warnings => warnings;
+
+    public SnapshotWarning SnapshotWarning => field ??= new SnapshotWarning(this);
+
+    public TimeSpan? IdleLimit => idleLimit;
+
+    /// <summary>
+    /// Gets or sets a value indicating whether the application has had direct access to the connection since it was opened, so that it might have read in
+    /// another schema.
+    /// </summary>
+    public bool IsConnectionExposed { get; set; }
+
+    /// <summary>Gets a value indicating whether interceptors of the application can run between the check before a commit and that commit.</summary>
+    public bool HasInterceptors { get; init; }
+
+    /// <summary>Brings the fence rows of the locks into the state that <paramref name="check"/> requires.</summary>
+    /// <exception cref="LockLostException">A row has a newer token. If the check has a transaction, that transaction can commit nothing.</exception>
+    public async Task<CheckResult> EnsureRowStateAsync(IEnumerable<HeldLock> locks, RowCheck check, CancellationToken cancellationToken)
+    {
+        if (check.Transaction?.Rejection is { } previous)
+            throw new LockLostException(previous.Name, previous.Message, previous);
+
+        var transactionSession = check.Transaction?.FindSession(connection.DbConnection);
+
+        // A completed transaction can commit nothing more, so there is nothing to protect.
+        var hasTransactionEnded = check.Transaction is not null && transactionSession is null;
+        if (hasTransactionEnded)
+            return CheckResult.Passed;
+
+        var session = transactionSession ?? new SqlSession(connection.DbConnection, check.EndedTransaction);
+        session.CommandTimeout = connection.CommandTimeout;
+        session.IsSynchronous = check.IsSynchronous;
+        HashSet<HeldLock> attempted = [];
+        try
+        {
+            return await CheckInBatchesAsync(locks, attempted, session, check, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (FenceRows.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
+        {
+            // Skipping is safe, because if the application's command writes, it fails with the same error.
+            return MarkSkipped(attempted, check, SkipReason.ReadOnly);
+        }
+        catch (DbException failure)
+        {
+            var neededServerConnection = Rows.Provider.HasPoolers && check.Transaction is not { SessionId: not null };
+            FenceWarnings.OnStatementFailed(attempted.FirstOrDefault(), failure, neededServerConnection);
+            throw;
+        }
+        catch (InvalidOperationException failure) when (!check.RequiresTable && Rows.IsMissingTable(failure))
+        {
+            return MarkSkipped(attempted, check, SkipReason.MissingTable);
+        }
+        catch (ArgumentException failure) when (transactionSession is not null && Rows.IsImplicitCommit(failure))
+        {
+            // There is no transaction in which the rows could be locked, so only check the tokens.
+            var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transactionSession.Transaction };
+            return await EnsureRowStateAsync(locks, withoutTransaction, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockLostException rejection) when (transactionSession is not null)
+        {
+            // Abort the transaction, because the application might catch the exception and commit anyway.
+            check.Transaction!.Rejection = rejection;
+            await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
+            await Rows.AbortAsync(transactionSession).ConfigureAwait(false);
+            throw;
+        }
+        finally
+        {
+            // An interceptor might use another context before the commit, so other transactions rely on the row lock from now on, instead of waiting.
+            if (HasInterceptors)
+                check.Transaction?.UpdateGate.Open();
+        }
+    }
+
+    // PostgreSQL lets a transaction become read-only after it has written. The failed check then aborts the transaction, and the commit would
+    // discard its writes without an error, so the failure must reach the application.
+    private bool BecameReadOnlyAfterWrite(RowCheck check, DbException failure)
+    {
+        var isCommitOfWrite = check.IsCommitNext && check.Effect.Writes();
+        return isCommitOfWrite && !_hasSkippedCheck && failure.SqlState == FenceRows.ReadOnlyTransaction;
+    }
+
+    /// <summary>Checks the locks in batches. Each batch is first added to <paramref name="attempted"/>, so that the caller can attribute a failure.</summary>
+    private async Task<CheckResult> CheckInBatchesAsync(
+        IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, SqlSession session, RowCheck check, CancellationToken cancellationToken)
+    {
+        if (check.Transaction is { } transaction)
+            await transaction.WaitForRowUpdatesAsync(cancellationToken).ConfigureAwait(false);
+
+        var comparison = new TokenComparison(this, session, check);
+        while (SelectNextBatch(locks, attempted, check) is [_, ..] batch)
+        {
+            attempted.UnionWith(batch);
+            var reason = await FindSkipReasonAsync(session, check, cancellationToken).ConfigureAwait(false);
+            if (reason != SkipReason.None)
+                return MarkSkipped(attempted, check, reason);
+
+            await comparison.RunAsync(batch, cancellationToken).ConfigureAwait(false);
+        }
+
+        return comparison.Result;
+    }
+
+    // Sorting by name keeps two transactions with the same locks from deadlocking. If there are multiple leases of one lock, a batch has only the newest.
+    // Recording its token can make it the successor of the older leases, which means that its token is checked instead of theirs.
+    private List<HeldLock> SelectNextBatch(IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, RowCheck check) =>
+    [
+        .. locks
+            .OrderBy(held => held.Entry.Name.Value, StringComparer.Ordinal)
+            .ThenByDescending(held => held.Entry.Token.Value)
+            .Select(held => Rows.GetLatestSuccessor(held))
+            .Where(held => !attempted.Contains(held))
+            .Where(held => check.Transaction is null || !check.Transaction.HasLockedRowForNewerLease(held))
+            .Where(held => KnownRows.GetState(held, check.Transaction) < check.RequiredState)
+            .DistinctBy(held => held.Entry.Name),
+    ];
+
+    // On PostgreSQL, a failed statement aborts the application's transaction, so it must be known in advance whether the fence table can be used.
+    private async Task<SkipReason> FindSkipReasonAsync(SqlSession session, RowCheck check, CancellationToken cancellationToken)
+    {
+        if (check.Transaction is not { CanUseFenceTable: false } transaction)
+            return SkipReason.None;
+
+        if (transaction.IsHidden)
+        {
+            // It's harmless if a hidden transaction is aborted, because the command then runs without it.
+            transaction.CanUseFenceTable = true;
+            if (Rows.Provider.BeginWithDefaultsStatement is { } begin)
+                session.PrependToNext(begin);
+            return SkipReason.None;
+        }
+
+        // Omit the query before a commit to save a round trip. No check has been skipped, so the table was usable before the first command.
+        // If a setting has made it unusable since then, the check fails, and so does the commit.
+        if (check.IsCommitNext && !_hasSkippedCheck)
+            return SkipReason.None;
+
+        var (isReadOnly, lacksTable, sessionId) = await Rows.QueryTableAccessAsync(session, cancellationToken).ConfigureAwait(false);
+        transaction.CanUseFenceTable = !isReadOnly && !lacksTable;
+        transaction.SessionId = sessionId;
+        transaction.HasSentStatement = true;
+        if (isReadOnly)
+            return SkipReason.ReadOnly;
+
+        var canSkipMissingTable = lacksTable && !check.RequiresTable;
+        return canSkipMissingTable ? SkipReason.MissingTable : SkipReason.None;
+    }
+
+    /// <summary>Records that the check of the locks was skipped, and returns <see cref="CheckResult.Skipped"/>.</summary>
+    private CheckResult MarkSkipped(HashSet<HeldLock> locks, RowCheck check, SkipReason reason)
+    {
+        _hasSkippedCheck = true;
+        foreach (var held in locks)
+        {
+            if (reason == SkipReason.MissingTable)
+                warnings.OnMissingTable(held, check.Effect);
+            else if (!check.Effect.Writes() && !Rows.GetLeaseState(held).IsRecorded)
+                held.HasUnprotectedRead = true;
+
+            // Don't try again before each later read. A commit still checks the row.
+            if (!check.LocksRows)
+                KnownRows.SetState(held, RowState.Recorded, check.Transaction);
+        }
+
+        return CheckResult.Skipped;
+    }
+}

@@ -1,0 +1,283 @@
+using System.Data;
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>Reads, locks and updates the rows of the fence table, using the open connection of a context.</summary>
+/// <remarks>
+/// The table has one row for each lock, which stores the newest fencing token that a holder has <em>recorded</em> in it. A lease is <em>superseded</em> if
+/// its row has a newer token.
+/// </remarks>
+internal sealed class FenceRows(IRelationalConnection connection)
+{
+    /// <summary>The SQLSTATE of a write in a read-only transaction.</summary>
+    public const string ReadOnlyTransaction = "25006";
+
+    private const string PostgreSqlFailedTransaction = "25P02";
+    private const string SqlServerReadOnlyDatabase = "3906";
+    private const int MySqlOptionPreventsStatement = 1290;
+    private const int MySqlReadOnlyMode = 1836;
+    private const int MaxRecordAttempts = 3;
+
+    private readonly LockingTables _tables = LockingTables.Get(connection.Context);
+
+    public DatabaseProvider Provider => _tables.Provider;
+
+    private DbConnection Connection => connection.DbConnection;
+
+    private SqlTable Table => _tables.FenceTable;
+
+    private SqlDatabase Database => Table.Database!;
+
+    /// <summary>
+    /// Returns whether an error means that nothing can be committed anyway: on a read replica, in a read-only transaction, or in a failed transaction.
+    /// </summary>
+    public static bool CannotWrite(DbException failure) =>
+        failure.SqlState is ReadOnlyTransaction or PostgreSqlFailedTransaction
+        || failure.Data[DriverErrors.MySqlNumberKey] is MySqlOptionPreventsStatement or MySqlReadOnlyMode
+        || failure.Data[DriverErrors.SqlServerNumberKey] is SqlServerReadOnlyDatabase
+        || failure.Message.Contains("readonly database", StringComparison.Ordinal);
+
+    public bool IsMissingTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
+
+    /// <summary>Returns whether an error means that a statement of the application has committed implicitly, as a schema change does on MySQL.</summary>
+    public bool IsImplicitCommit(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
+
+    public LeaseFenceState GetLeaseState(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
+
+    /// <summary>
+    /// Returns the most recent successor of a lease, or the lease itself if it has none. A successor is a newer lease of the same lock and scope, with no
+    /// other holder using the database in between. Its token is checked instead of the older lease's.
+    /// </summary>
+    public HeldLock GetLatestSuccessor(HeldLock held)
+    {
+        var successor = held.HasSuccessor ? GetLeaseState(held).Successor : null;
+        return successor is null ? held : GetLatestSuccessor(HeldLock.From(successor));
+    }
+
+    /// <summary>
+    /// Determines whether a transaction on another connection has written the row under the same lease. Such a transaction already blocks the next lock
+    /// holder. Locking the row on this connection would also wait for it, which would deadlock the request.
+    /// </summary>
+    public bool IsWrittenByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any(holder => holder.IsExclusive);
+
+    /// <summary>Determines whether a transaction of the lease on another connection has locked the row in any mode.</summary>
+    public bool IsLockedByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any();
+
+    /// <summary>Returns the locks for which <see cref="IsWrittenByOther"/> is true, unless the database server reports otherwise.</summary>
+    /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
+    public async Task<List<HeldLock>> FindWrittenByOtherAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        List<HeldLock> found = [];
+        foreach (var held in locks.Where(IsWrittenByOther))
+        {
+            var holders = await GetLeaseState(held).ConfirmOtherHoldersAsync(session, Table, held.Entry.Name, cancellationToken).ConfigureAwait(false);
+            if (holders.Exists(holder => holder.IsExclusive))
+                found.Add(held);
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns whether the first read of the transaction creates a snapshot that all later reads use.</summary>
+    public bool UsesSnapshots(GuardedTransaction transaction)
+    {
+        if (!transaction.IsOpen)
+            return false;
+
+        var hasDefaultLevel = transaction.DriverTransaction is null && IgnoresScopeIsolationLevel();
+        var level = hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel;
+        return Provider.SnapshotLevels.Contains(level);
+    }
+
+    /// <summary>
+    /// Returns whether the statement that records a token would create the transaction's snapshot before it locks the fence row. If that statement has to
+    /// wait for the previous holder to commit, the snapshot doesn't include that commit. The database reports a conflict only if the commit updated the row.
+    /// </summary>
+    public bool CreatesSnapshotBeforeLocking(GuardedTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
+
+    public SqlEffect GetEffect(string sql) => RawSql.GetEffect(sql, Database);
+
+    public LockLostException CreateRejection(HeldLock held) => held.Entry.CreateRejection(Table);
+
+    /// <summary>Determines whether the row has a newer token. The query doesn't wait for other transactions.</summary>
+    public Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
+        HasResultAsync(session, Database.FindNewerRow, held, cancellationToken);
+
+    /// <summary>
+    /// Compares each row with its lease's token, and returns the locks whose rows don't match. The matching rows are locked or updated if
+    /// <paramref name="state"/> requires it.
+    /// </summary>
+    public Task<List<HeldLock>> FindMismatchedAsync(SqlSession session, List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var statements = state switch
+        {
+            RowState.Updated => Database.UpdateMatchingRow,
+            RowState.Locked => Database.LockMatchingRow,
+            _ => SqlDatabase.FindMatchingRow,
+        };
+        return FindLocksWithoutResultAsync(session, statements, locks, cancellationToken);
+    }
+
+    /// <summary>Locks or updates the rows like <see cref="FindMismatchedAsync"/>, but rejects a lost lease instead of waiting for a row.</summary>
+    /// <exception cref="LockLostException">Another transaction has locked one of the rows.</exception>
+    public async Task<List<HeldLock>> FindMismatchedWithoutWaitingAsync(
+        SqlSession session, List<HeldLock> locks, RowState state, LockName lost, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var statements = state == RowState.Updated ? Database.UpdateMatchingRowNoWait : Database.LockMatchingRowNoWait;
+            return await FindLocksWithoutResultAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (Database.IsRowLocked(failure))
+        {
+            // The driver's exception is omitted, because an execution strategy would treat it as transient.
+            throw new LockLostException(lost, $"Work under lock '{lost}' was rejected because its lease is lost and another transaction uses the fence row.");
+        }
+    }
+
+    /// <summary>Records the tokens, which locks the rows in a transaction. Returns the first lock whose row has a newer token, or null.</summary>
+    public async Task<HeldLock?> RecordAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        foreach (var held in locks)
+            await LinkPreviousLeasesAsync(held, session, cancellationToken).ConfigureAwait(false);
+        if (session is not FencedTransaction transaction)
+            return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
+
+        FenceEntry[] entries = [.. locks.Select(held => held.Entry)];
+        var rejected = await _tables.Fence.RecordOrFindRejectedAsync(transaction, entries, cancellationToken).ConfigureAwait(false);
+        return locks.Find(held => held.Entry == rejected);
+    }
+
+    /// <summary>Makes the database terminate the transaction if it's idle for too long. Returns an object that removes the limit when it's disposed.</summary>
+    public async Task<IAsyncDisposable> LimitIdleTimeAsync(FencedTransaction session, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var idleLimit = new IdleLimit(Connection, session.Transaction);
+        await idleLimit.SetAsync(session, Table, limit, cancellationToken).ConfigureAwait(false);
+        return idleLimit;
+    }
+
+    /// <summary>Determines whether a transaction is still open. The database is queried only if the driver can't detect the end of a transaction.</summary>
+    /// <param name="session">The session of the transaction, or null if the driver knows that the transaction has completed.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    public async Task<bool> IsInTransactionAsync(SqlSession? session, CancellationToken cancellationToken)
+    {
+        if (session is null)
+            return false;
+        if (!Provider.EndsTransactionsUnnoticed)
+            return true;
+
+        try
+        {
+            // The probe is a statement that fails outside of a transaction.
+            await session.ExecuteAsync(Provider.TransactionProbe!, [], cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (DbException failure) when (Database.IsOutsideOfTransaction(failure))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Detects the conditions in which a statement on the fence table would abort the whole transaction.</summary>
+    /// <returns>The conditions and the ID of the database session. If the provider has no such query, no condition is reported and the ID is null.</returns>
+    public async Task<(bool IsReadOnly, bool LacksTable, object? SessionId)> QueryTableAccessAsync(SqlSession session, CancellationToken cancellationToken)
+    {
+        if (Provider.TableAccessQuery is not { } query)
+            return default;
+
+        var row = await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false);
+        return row is [bool isReadOnly, bool lacksTable, var sessionId] ? (isReadOnly, lacksTable, sessionId) : default;
+    }
+
+    public Task AbortAsync(FencedTransaction session) => session.AbortAsync(Table.Dialect);
+
+    public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
+        session.ExecuteAsync(Provider.MakeReadOnlyStatement!, [], cancellationToken);
+
+    // By default, MySqlConnector joins a TransactionScope with an XA transaction, which has the server's isolation level.
+    private bool IgnoresScopeIsolationLevel()
+    {
+        if (Connection.GetType().Namespace != "MySqlConnector")
+            return false;
+
+        var settings = new DbConnectionStringBuilder { ConnectionString = Connection.ConnectionString };
+        var isSet = settings.TryGetValue("UseXaTransactions", out var usesXa) || settings.TryGetValue("Use XA Transactions", out usesXa);
+        var isXaDisabled = isSet && "false".Equals(usesXa as string, StringComparison.OrdinalIgnoreCase);
+        return !isXaDisabled;
+    }
+
+    private async Task<HeldLock?> RecordWithAutocommitAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                // The guard statements record a token, and return no row if the fence row has a newer one.
+                var superseded = await FindLocksWithoutResultAsync(session, Database.GuardWithAutocommit, locks, cancellationToken).ConfigureAwait(false);
+                return superseded.FirstOrDefault();
+            }
+            catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
+            {
+                // Another transaction has updated the row while this statement was waiting for it.
+                var unrecorded = await FindLocksToRetryAsync(session, locks, cancellationToken).ConfigureAwait(false);
+                if (unrecorded is null)
+                    throw;
+                locks = unrecorded;
+            }
+        }
+    }
+
+    // Omits the tokens that a parallel context of the same lease has recorded, because a retry could conflict with that lease's commits again. Returns null
+    // if the conflict has aborted a transaction that the application began without EF Core.
+    private async Task<List<HeldLock>?> FindLocksToRetryAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var query = Database.WithAutocommit(SqlDatabase.FindMatchingRow);
+            return await FindLocksWithoutResultAsync(session, query, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (failure.SqlState == PostgreSqlFailedTransaction)
+        {
+            return null;
+        }
+    }
+
+    // Makes this lease the successor of the previous leases of its scope, unless another holder has recorded a newer token in between. A lease whose token
+    // was never recorded hasn't read anything, so it can't have seen stale data and needs no check.
+    private async Task LinkPreviousLeasesAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
+    {
+        var withoutSuccessor = held.PreviousLeases.Where(lease => GetLatestSuccessor(lease) == lease);
+        foreach (var previous in withoutSuccessor)
+        {
+            var isSuperseded = false;
+            if (previous.WasRecorded)
+                isSuperseded = await HasResultAsync(session, Database.LockNewerRow, previous, cancellationToken).ConfigureAwait(false);
+            if (!isSuperseded)
+                GetLeaseState(previous).Successor = held.Lease;
+        }
+    }
+
+    private async Task<bool> HasResultAsync(SqlSession session, string query, HeldLock held, CancellationToken cancellationToken)
+    {
+        var missing = await FindLocksWithoutResultAsync(session, query, [held], cancellationToken).ConfigureAwait(false);
+        return missing.Count == 0;
+    }
+
+    /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
+    private async Task<List<HeldLock>> FindLocksWithoutResultAsync(
+        SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        if (locks.Count == 0)
+            return [];
+
+        FenceEntry[] entries = [.. locks.Select(held => held.Entry)];
+        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, entries, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        return locks.FindAll(held => missing.Contains(held.Entry));
+    }
+}

@@ -1,0 +1,201 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.Sql;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.
+/// </summary>
+/// <remarks>
+/// The fence table has a row for each lock, in which a holder <em>records</em> its fencing token. A <em>hidden transaction</em> is one that the library
+/// begins around a single command that would otherwise autocommit. The <em>idle limit</em> is a timeout after which the database terminates an idle
+/// transaction.
+/// </remarks>
+/// <param name="identity">
+/// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
+/// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
+/// </param>
+internal sealed class GuardedTransaction(object identity)
+{
+    private readonly HashSet<HeldLock> _lockedRows = [];
+    private volatile bool _hasEnded;
+    private RowUpdateGate? _updateGate;
+
+    public object Identity => identity;
+
+    /// <summary>Gets the underlying transaction, or null in a <c>TransactionScope</c>.</summary>
+    public DbTransaction? DriverTransaction { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
+
+    /// <summary>Gets the locks whose tokens must pass the check before the transaction can commit.</summary>
+    public HashSet<HeldLock> Locks { get; } = [];
+
+    /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
+    public ConcurrentQueue<HeldLock> InnerLocks { get; } = new();
+
+    /// <summary>Gets the gate that is closed while this transaction updates its fence rows and commits.</summary>
+    public RowUpdateGate UpdateGate => LazyInitializer.EnsureInitialized(ref _updateGate, static () => new RowUpdateGate());
+
+    /// <summary>Gets or sets the exception with which a check has rejected the transaction. If it's set, the transaction can commit nothing.</summary>
+    public LockLostException? Rejection { get; set; }
+
+    /// <summary>Gets whether this is the library-managed transaction around a single command, which isn't registered with EF Core.</summary>
+    public bool IsHidden { get; init; }
+
+    /// <summary>Gets or sets whether the transaction is known to have sent a statement, so that it has a server connection even behind a pooler.</summary>
+    public bool HasSentStatement { get; set; }
+
+    /// <summary>Gets or sets the time at which a handler received the transaction. It's null after the handler has used it.</summary>
+    public ClockReading? UnusedSince { get; set; }
+
+    /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
+    public bool HasSnapshot { get; set; }
+
+    /// <summary>Gets or sets whether this is the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
+    public bool HasFailedSave { get; set; }
+
+    /// <summary>Gets or sets whether the transaction is known to be able to use the fence table.</summary>
+    public bool CanUseFenceTable { get; set; }
+
+    /// <summary>Gets or sets the ID of the transaction's database session, or null if the database hasn't reported it.</summary>
+    public object? SessionId { get; set; }
+
+    /// <summary>
+    /// Gets the effect of the commit. It's <see cref="SqlEffect.Write"/> after EF Core has written, <see cref="SqlEffect.RawWrite"/> if only other code might
+    /// have written, and <see cref="SqlEffect.Read"/> otherwise.
+    /// </summary>
+    public SqlEffect Effect { get; private set; } = SqlEffect.Read;
+
+    /// <summary>Gets or sets whether the transaction is known to have committed. It remains false if the application commits through the driver.</summary>
+    public bool HasCommitted { get; set; }
+
+    /// <summary>Gets or sets an object that removes the idle limit from the connection when it's disposed.</summary>
+    public IAsyncDisposable? IdleLimit { get; set; }
+
+    public bool IsOpen => DriverTransaction is null
+        ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
+        : !_hasEnded && LocalTransaction.Find(DriverTransaction) is not null;
+
+    /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
+    public IsolationLevel IsolationLevel => DriverTransaction?.IsolationLevel ?? ScopeIsolationLevel;
+
+    /// <summary>Gets whether the level is at least <c>REPEATABLE READ</c>. Read it only while the transaction is open.</summary>
+    public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
+
+    /// <summary>Gets the transaction of the <c>TransactionScope</c>. Use it only if <see cref="DriverTransaction"/> is null.</summary>
+    private Transaction Scope => (Transaction)identity;
+
+    private IsolationLevel ScopeIsolationLevel => Scope.IsolationLevel switch
+    {
+        System.Transactions.IsolationLevel.RepeatableRead => IsolationLevel.RepeatableRead,
+        System.Transactions.IsolationLevel.Serializable => IsolationLevel.Serializable,
+        System.Transactions.IsolationLevel.Snapshot => IsolationLevel.Snapshot,
+        _ => IsolationLevel.ReadCommitted,
+    };
+
+    /// <summary>Creates the state of a transaction. For a <c>TransactionScope</c>, it also subscribes to the outcome, which EF Core doesn't report.</summary>
+    public static GuardedTransaction Create(object identity)
+    {
+        var transaction = new GuardedTransaction(identity);
+        if (identity is Transaction scope)
+        {
+            scope.TransactionCompleted += (_, ended) =>
+                transaction.HasCommitted = ScopeTransaction.GetStatus(ended.Transaction!) == TransactionStatus.Committed;
+        }
+
+        return transaction;
+    }
+
+    /// <summary>Makes the commit depend on the locks.</summary>
+    public void DependOn(IEnumerable<HeldLock> locks)
+    {
+        foreach (var held in locks)
+        {
+            if (Locks.Add(held))
+                held.AddTransaction(this);
+        }
+    }
+
+    /// <summary>Waits until no other transaction of the same leases is updating a fence row. Call this before each statement.</summary>
+    public async Task WaitForRowUpdatesAsync(CancellationToken cancellationToken)
+    {
+        foreach (var held in Locks)
+        {
+            foreach (var other in held.GetTransactionsOtherThan(this))
+                await other.UpdateGate.WaitAsync(held.Time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Updates <see cref="Effect"/> for a command that might write.</summary>
+    public void OnWrite(SqlEffect effect)
+    {
+        if (Effect != SqlEffect.Write)
+            Effect = effect;
+    }
+
+    /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
+    public bool IsSameAs(GuardedTransaction other) =>
+        DriverTransaction is null ? identity.Equals(other.Identity) : DriverTransaction == other.DriverTransaction;
+
+    /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
+    public void DependOnRecordedInnerLocks() => DependOn(InnerLocks.Where(held => held.WasRecorded));
+
+    public bool HasLockedRow(HeldLock held)
+    {
+        lock (_lockedRows)
+            return _lockedRows.Contains(held);
+    }
+
+    /// <summary>
+    /// Returns whether the transaction has locked the row for this lease and for a newer lease of the same lock. No other holder can have committed between
+    /// the two.
+    /// </summary>
+    public bool HasLockedRowForNewerLease(HeldLock held)
+    {
+        lock (_lockedRows)
+            return _lockedRows.Contains(held) && _lockedRows.Any(IsNewerLease);
+
+        bool IsNewerLease(HeldLock other) => other.Entry.Name == held.Entry.Name && other.Entry.Token > held.Entry.Token;
+    }
+
+    /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
+    public RowHolder CreateRowHolder(HeldLock held, DbConnection connection, bool isExclusive) =>
+        new(connection, () => IsOpen && HasLockedRow(held), isExclusive, IsAutomatic: true, SessionId);
+
+    public void MarkRowLocked(HeldLock held)
+    {
+        lock (_lockedRows)
+            _lockedRows.Add(held);
+    }
+
+    /// <summary>Marks all rows as unlocked, because the database might have released them. Returns the locks whose rows were locked.</summary>
+    public List<HeldLock> ForgetRowLocks()
+    {
+        lock (_lockedRows)
+        {
+            List<HeldLock> forgotten = [.. _lockedRows];
+            _lockedRows.Clear();
+            return forgotten;
+        }
+    }
+
+    public async Task RemoveIdleLimitAsync()
+    {
+        if (IdleLimit is not null)
+            await IdleLimit.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Marks a <c>DbTransaction</c> as completed after the context has stopped using it. This doesn't affect a <c>TransactionScope</c>, which can remain
+    /// active around a nested scope or after the context is disposed.
+    /// </summary>
+    public void End() => _hasEnded = true;
+
+    /// <summary>Returns a session that runs statements in the transaction, or null if the driver knows that the transaction has completed.</summary>
+    public FencedTransaction? FindSession(DbConnection connection) =>
+        DriverTransaction is null ? ScopeTransaction.FromEnlisted(connection, Scope) : LocalTransaction.Find(DriverTransaction);
+}

@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All contexts
+/// that work under the lease share one instance. A fence table has one row for each lock, which stores the most recently recorded token, so that the writes
+/// of previous holders can be rejected.
+/// </summary>
+internal sealed class HeldLock
+{
+    private static readonly ConditionalWeakTable<ILockLease, HeldLock> ByLease = [];
+
+    private readonly DateTimeOffset _createdAt;
+    private ImmutableList<GuardedTransaction> _transactions = [];
+
+    private HeldLock(ILockLease lease, RunningRequest request)
+    {
+        Lease = lease;
+        Request = request;
+        Entry = FenceEntry.FromSingle(lease);
+        _createdAt = Now;
+    }
+
+    public ILockLease Lease { get; }
+
+    public bool IsLost => Lease.Lost.IsCancellationRequested;
+
+    /// <summary>Gets the first request that has worked under the lease.</summary>
+    public RunningRequest Request { get; }
+
+    /// <summary>Gets the values that the lease records in its fence row.</summary>
+    public FenceEntry Entry { get; }
+
+    /// <summary>
+    /// Gets whether a context has recorded the fencing token in any fence table. For a specific table, use <see cref="LeaseFenceState.IsRecorded"/>. Both
+    /// properties remain true after a rollback.
+    /// </summary>
+    public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
+
+    /// <summary>
+    /// Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database, which is a later lease whose token is checked instead of this one.
+    /// </summary>
+    public bool HasSuccessor => LeaseFenceState.GetAll(Lease).Any(static state => state.Successor is not null);
+
+    /// <summary>
+    /// Gets or sets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
+    /// not cause those changes to be rejected.
+    /// </summary>
+    public IReadOnlyList<HeldLock> PreviousLeases { get; set; } = [];
+
+    /// <summary>Gets or sets whether a transaction or unsaved changes still depend on the lease after its request has completed.</summary>
+    public bool IsNeededAfterRequest { get; set; }
+
+    /// <summary>
+    /// Gets whether the request has completed and nothing needs the lease anymore: it wasn't lost, and no transaction, unsaved change or request of the
+    /// current async flow depends on it. A command that still refers to such a lease has outlived its request.
+    /// </summary>
+    public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !IsLost && !FromCurrentFlow().Contains(this);
+
+    /// <summary>
+    /// Gets whether the lease is lost and so old that the cleanup of the fence table might have removed a newer holder's row. A missing row then doesn't
+    /// prove that there was no newer holder.
+    /// </summary>
+    /// <remarks>The limit is half of the minimum age at which a row is removed, which leaves a safety margin.</remarks>
+    public bool MayPredateCleanup => IsLost && Now - _createdAt > FenceAge.Min / 2;
+
+    /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
+    public bool HasRead { get; set; }
+
+    /// <summary>Gets or sets whether a write has passed its check, or the application has obtained a transaction that can write without EF Core.</summary>
+    public bool HasWritten { get; set; }
+
+    /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
+    public bool MayHaveCommitted => HasWritten || LeaseFenceState.GetAll(Lease).Any(static state => state.HasGuarded);
+
+    /// <summary>Gets or sets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
+    public bool HasUnprotectedRead { get; set; }
+
+    /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
+    public GuardedTransaction? RecordedIn { get; set; }
+
+    /// <summary>Gets or sets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
+    public GuardedTransaction? WrittenIn { get; set; }
+
+    /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
+    public bool HasIndependentCommits => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
+
+    public TimeProvider Time => Request.Transactions?.Time ?? TimeProvider.System;
+
+    private DateTimeOffset Now => Time.GetUtcNow();
+
+    /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
+    public static IEnumerable<HeldLock> From(RunningRequest request)
+    {
+        if (request is not { Lease: { } lease, Policy: { } policy } || !policy.CanGuard())
+            return [];
+
+        return lease.Flatten()
+            .Select(singleLease => ByLease.GetOrAdd(singleLease, static (singleLease, request) => new HeldLock(singleLease, request), request));
+    }
+
+    /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
+    public static HeldLock From(ILockLease singleLease) => ByLease.TryGetValue(singleLease, out var held) ? held : throw new UnreachableException();
+
+    /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
+    public static List<HeldLock> FromCurrentFlow() => [.. RunningRequest.InCurrentFlow().SelectMany(From)];
+
+    /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
+    public void AddTransaction(GuardedTransaction transaction) =>
+        ImmutableInterlocked.Update(ref _transactions, static (current, added) => current.RemoveAll(other => !other.IsOpen).Add(added), transaction);
+
+    public IEnumerable<GuardedTransaction> GetTransactionsOtherThan(GuardedTransaction transaction) =>
+        _transactions.Where(other => !other.IsSameAs(transaction));
+
+    public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => GetTransactionsOtherThan(transaction).Any(static other => other.IsOpen);
+}

@@ -1,0 +1,51 @@
+using System.Data;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>Caches the <see cref="RowState"/> of each lock's row in the fence table for one context, to save database round trips.</summary>
+/// <remarks>Contexts don't share this cache, because two contexts with the same connection string can use different schemas.</remarks>
+internal sealed class KnownRows(IRelationalConnection connection)
+{
+    private readonly Dictionary<HeldLock, (RowState State, GuardedTransaction? Transaction)> _rows = [];
+
+    // Identifies the database that the cached states belong to.
+    private (string? ContextConnectionString, string DriverConnectionString, string Database) _location;
+
+    /// <summary>Gets the state of a row. A state that was reached in a transaction applies only in that transaction, which can be rolled back.</summary>
+    public RowState GetState(HeldLock held, GuardedTransaction? transaction)
+    {
+        ClearIfDatabaseChanged();
+        if (!_rows.TryGetValue(held, out var row))
+            return RowState.Unknown;
+
+        var isValid = row.Transaction is null || row.Transaction == transaction;
+        return isValid ? row.State : RowState.Unknown;
+    }
+
+    public void SetState(HeldLock held, RowState state, GuardedTransaction? transaction)
+    {
+        // Remove the leases of completed requests, so that a long-lived context doesn't retain every lease that it has worked under.
+        var completedLocks = _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList();
+        foreach (var completed in completedLocks)
+            _rows.Remove(completed);
+
+        _rows[held] = (state, transaction);
+    }
+
+    /// <summary>Clears the cache, because the context might have switched to another schema, or its transaction might have lost its row locks.</summary>
+    public void Clear() => _rows.Clear();
+
+    // An application can switch a context to the database of another tenant, through EF Core or through the driver.
+    private void ClearIfDatabaseChanged()
+    {
+        var driverConnection = connection.DbConnection;
+        if (driverConnection.State != ConnectionState.Open)
+            return;
+
+        var location = (connection.ConnectionString, driverConnection.ConnectionString, driverConnection.Database);
+        if (location != _location)
+            Clear();
+        _location = location;
+    }
+}

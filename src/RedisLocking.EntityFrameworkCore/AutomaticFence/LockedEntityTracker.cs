@@ -1,0 +1,181 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Tracks the entities that are still unsaved when their request completes. It doesn't modify them. A request is an endpoint call, a message or a
+/// <c>RunWithFenceAsync</c> call that runs under a lock. A late save is a <c>SaveChanges</c> call after that request has completed.
+/// </summary>
+internal sealed class LockedEntityTracker(DbContext context)
+{
+    // Immutable, because a request can complete while another thread uses the context.
+    private ImmutableList<UnsavedChanges> _unsaved = [];
+    private CompletedRequest? _watchedRequest;
+    private bool _hasCheckedSave;
+
+    // The keys are weak, because the context isn't notified when a call completes without having used it.
+    private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
+
+    public OldEntityTracker OldEntities { get; } = new(context);
+
+    public bool HasUnsaved => _unsaved.Exists(static changes => changes.IsFenced);
+
+    /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
+    public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
+    {
+        if (!_hasCheckedSave)
+            ForgetSaved();
+        _hasCheckedSave = true;
+        return [.. _unsaved.Select(changes => changes.Lock)];
+    }
+
+    /// <summary>Makes the next command of a save examine the tracked entities again.</summary>
+    /// <remarks>They're examined only once for each save, because a save can send a command for each row, as it does on SQLite.</remarks>
+    public void ResetSaveChecks()
+    {
+        _hasCheckedSave = false;
+        OldEntities.ResetSaveCheck();
+    }
+
+    /// <summary>
+    /// Removes the locks whose changes are no longer pending. Call this after each save, because a later change to the same entity isn't made under those
+    /// locks.
+    /// </summary>
+    public void ForgetSaved()
+    {
+        if (_unsaved.Count == 0)
+            return;
+
+        // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
+        var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
+    }
+
+    public void Clear()
+    {
+        _unsaved = [];
+        _priorChanges = null;
+        _watchedRequest = null;
+        OldEntities.Clear();
+    }
+
+    /// <summary>
+    /// Remembers the changes that precede a <c>RunWithFenceAsync</c> call, unless that was already done. Call this as early as possible: when the call starts
+    /// if it has the context's scope, and otherwise when it first uses the context.
+    /// </summary>
+    /// <remarks>An endpoint or a message doesn't need this, because it holds its lock until all changes of its scope are saved.</remarks>
+    public void CapturePriorChanges(RunningLease call, bool hasWorkStarted, object? changedEntity)
+    {
+        var priorChanges = LazyInitializer.EnsureInitialized(ref _priorChanges, static () => []);
+        priorChanges.GetOrAdd(call, _ => new PriorChanges(context, changedEntity) { IsUncertain = hasWorkStarted });
+    }
+
+    /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
+    /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
+    public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
+    {
+        OldEntities.OnCommand(source);
+
+        // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
+        // that the enclosing requests already held, or if changes that the completed request might have made remain unsaved.
+        var isSave = source == CommandSource.SaveChanges;
+        var leavesUncertainChanges = !isSave && _watchedRequest?.UncertainChanges is not null;
+        if (_watchedRequest is { } watched && !leavesUncertainChanges && !locks.All(watched.EnclosingLocks.Contains))
+            _watchedRequest = null;
+        if (!isSave)
+            return null;
+
+        ForgetPriorChanges();
+        var completed = Interlocked.Exchange(ref _watchedRequest, null);
+        return completed is { UncertainChanges.IsFenced: true } ? null : completed?.Request;
+    }
+
+    /// <summary>
+    /// Attributes the next save to a request that has completed, so that a warning can be logged. Call this instead of <see cref="TrackUnsavedChanges"/>
+    /// if the context might be in use on another thread, because its change tracker can't be read safely.
+    /// </summary>
+    public void WatchForLateSave(RunningRequest request)
+    {
+        var uncertainChanges = _unsaved.Find(changes => changes.IsUncertain && HeldLock.From(request).Contains(changes.Lock));
+        _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow(), uncertainChanges);
+    }
+
+    /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
+    public bool TrackUnsavedChanges(RunningRequest request, List<HeldLock> locks)
+    {
+        try
+        {
+            return TrackUnsaved(request, locks, TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
+        }
+        catch (InvalidOperationException)
+        {
+            return false; // The changes are invalid. The next save reports that error.
+        }
+    }
+
+    /// <summary>Does the same as <see cref="TrackUnsavedChanges"/> for a context that might be in use on another thread.</summary>
+    public bool TrackUnsavedChangesWithoutDetection(RunningRequest request, List<HeldLock> locks) =>
+        TrackUnsaved(request, locks, EntryReader.FindUnsaved(context));
+
+    // A save writes all changes under the current leases. If it fails, they all remain subject to those leases.
+    private void ForgetPriorChanges()
+    {
+        if (_priorChanges is not { } priorChanges)
+            return;
+
+        foreach (var request in RunningRequest.InCurrentFlow())
+            priorChanges.Remove(request);
+    }
+
+    private bool TrackUnsaved(RunningRequest request, List<HeldLock> locks, HashSet<object> entities)
+    {
+        // The prior changes can include one that the call made before it first used the context. After a rejection, that change must not be stored.
+        PriorChanges? prior = null;
+        _priorChanges?.Remove(request, out prior);
+        if (prior is not null && request.Failure is not LockLostException)
+        {
+            var untouched = prior.FindUntouched();
+            entities.ExceptWith(untouched);
+            if (prior.IsUncertain && untouched.Count > 0)
+                AddUnsaved(locks, untouched, isUncertain: true);
+        }
+
+        if (entities.Count == 0)
+            return false;
+
+        AddUnsaved(locks, entities, isUncertain: false);
+        if (request is RunningLease call)
+            OldEntities.OnChangesLeft(call, entities);
+        return true;
+    }
+
+    private void AddUnsaved(List<HeldLock> locks, HashSet<object> entities, bool isUncertain)
+    {
+        foreach (var held in locks)
+            held.IsNeededAfterRequest = true;
+
+        var added = locks.Select(held => new UnsavedChanges(held, entities, isUncertain));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced).AddRange(added));
+    }
+
+    /// <summary>Represents the entities that a completed request has left unsaved under one lock.</summary>
+    /// <param name="Lock">The lock.</param>
+    /// <param name="Entities">The entities.</param>
+    /// <param name="IsUncertain">
+    /// Whether the changes might precede the request. A holder that has lost its lease must not save them. After a normal release, they're no longer
+    /// fenced, because the next use of the lock would otherwise reject the unrelated changes of a healthy job.
+    /// </param>
+    private sealed record UnsavedChanges(HeldLock Lock, HashSet<object> Entities, bool IsUncertain)
+    {
+        public bool IsFenced => !IsUncertain || Lock.Lease is not LockLease { WasReleasedIntact: true };
+    }
+
+    /// <summary>Represents a request that is watched for a late save, and the locks of the enclosing requests that were still held when it completed.</summary>
+    private sealed record CompletedRequest(RunningRequest Request, List<HeldLock> EnclosingLocks, UnsavedChanges? UncertainChanges);
+}

@@ -1,0 +1,247 @@
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row that stores the most recently
+/// recorded token of a lock. A lease is superseded if that row has a newer token.
+/// </summary>
+/// <remarks>
+/// The row determines the outcome, so a lost lease can still write until a newer holder records its token or locks the row:
+/// <list type="bullet">
+/// <item>The row has this lease's token: the check passes (<see cref="VerifyAsync"/>).</item>
+/// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
+/// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
+/// </list>
+/// There are exceptions. For example, <see cref="RecordAsync"/> can reject a very old lost lease under which data was already read, even if the row has
+/// no newer token. <see cref="OnNewerToken"/> allows some commands even if the row has a newer token.
+/// </remarks>
+internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
+{
+    public CheckResult Result { get; private set; } = CheckResult.Passed;
+
+    private FenceRows Rows => checker.Rows;
+
+    /// <summary>Compares the tokens of the locks. Each step returns the locks that it couldn't decide, and the last one records their tokens.</summary>
+    /// <exception cref="LockLostException">A row has a newer token.</exception>
+    public async Task RunAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var pending = await ExcludeWrittenByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
+
+        // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it, so
+        // the command runs without recording them. A lock whose token isn't recorded yet then doesn't protect what the command reads.
+        var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
+        if (wouldWaitForItself)
+        {
+            foreach (var held in pending)
+                held.HasUnprotectedRead |= !Rows.GetLeaseState(held).IsRecorded;
+            return;
+        }
+
+        // Try without a row lock first if the check allows it. Otherwise, a holder that is paused in its transaction would block the next one.
+        if (!check.LocksRows)
+            pending = await VerifyAsync(pending, RowState.Recorded, cancellationToken).ConfigureAwait(false);
+
+        if (session is FencedTransaction transaction && pending.Count > 0)
+        {
+            var state = check.LocksRows ? check.RequiredState : RowState.Locked;
+            await LimitIdleTimeAsync(transaction, pending[0], cancellationToken).ConfigureAwait(false);
+            pending = await VerifyAsync(pending, state, cancellationToken).ConfigureAwait(false);
+        }
+
+        pending = await ExcludeSupersededAsync(pending, cancellationToken).ConfigureAwait(false);
+        await RecordAsync(pending, cancellationToken).ConfigureAwait(false);
+    }
+
+    // Excludes the locks whose rows another transaction of the same lease has written. That transaction already blocks the next holder, and waiting for it
+    // would deadlock the request.
+    private async Task<List<HeldLock>> ExcludeWrittenByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var writtenByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
+        if (check.LocksRows || check.Effect.Writes())
+        {
+            // Not every database can confirm that the other transaction is still open, so also look for a newer token.
+            foreach (var held in writtenByOther)
+            {
+                var isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
+                if (isSuperseded)
+                    OnNewerToken(held);
+
+                // If the other transaction is rolled back, this write remains without its token, and a previous holder can overwrite it.
+                if (check.Effect.Writes() && IsRecordedInOtherOpenTransaction(held))
+                    checker.Warnings.OnUnprotectedWrite(held);
+            }
+        }
+
+        return [.. locks.Except(writtenByOther)];
+    }
+
+    private bool IsRecordedInOtherOpenTransaction(HeldLock held) =>
+        held.RecordedIn is { IsOpen: true } recordedIn && check.Transaction?.IsSameAs(recordedIn) is not true;
+
+    /// <summary>
+    /// Verifies that each previously recorded token is still in its row, and locks or updates the rows if <paramref name="state"/>
+    /// requires it. Returns the locks whose tokens must still be recorded.
+    /// </summary>
+    private async Task<List<HeldLock>> VerifyAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var expected = locks.FindAll(held => held.WasRecorded);
+        var mismatched = await FindMismatchedAsync(expected, state, cancellationToken).ConfigureAwait(false);
+        var verified = expected.Except(mismatched).ToList();
+        foreach (var held in verified)
+            OnPassed(held, state, hasRecorded: false);
+        return [.. locks.Except(verified)];
+    }
+
+    // A lost lease doesn't wait for its row. The new holder might be waiting for this transaction, and the database could fail either of them.
+    private Task<List<HeldLock>> FindMismatchedAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
+    {
+        var lost = state >= RowState.Locked ? locks.Find(held => held.IsLost && !MayQueryWhenSuperseded(held)) : null;
+        return lost is null
+            ? Rows.FindMismatchedAsync(session, locks, state, cancellationToken)
+            : Rows.FindMismatchedWithoutWaitingAsync(session, locks, state, lost.Entry.Name, cancellationToken);
+    }
+
+    // Recording a token would wait for the newer holder's transaction and lock its row. That is unnecessary for a query that is allowed even with an
+    // outdated token, and can deadlock a transaction that has locked data, so these two first look for a newer token without waiting.
+    private async Task<List<HeldLock>> ExcludeSupersededAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        List<HeldLock> remaining = [];
+        foreach (var held in locks)
+        {
+            var isSuperseded = false;
+            if (MayQueryWhenSuperseded(held) || MayDeadlockWithNewerHolder(held))
+                isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
+
+            if (isSuperseded)
+                OnNewerToken(held);
+            else
+                remaining.Add(held);
+        }
+
+        return remaining;
+    }
+
+    // On MySQL, the verification has already locked the row even though it didn't match, and another query might create the snapshot too early.
+    private bool MayDeadlockWithNewerHolder(HeldLock held)
+    {
+        var mayHaveLockedData = check.Transaction is { IsHidden: false };
+        var isProbablySuperseded = held.WasRecorded && (check.IsCommitNext || held.IsLost);
+        return mayHaveLockedData && isProbablySuperseded && !Rows.Provider.LocksRowsWithoutSnapshot;
+    }
+
+    /// <summary>Writes the token of each lease to its row, unless the row has a newer token.</summary>
+    private async Task RecordAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        var readWithoutToken = locks.FindAll(HasReadWithoutToken);
+
+        // Reject a lease that is lost and very old, because a newer holder might have changed the data that was read, and the cleanup of the fence table
+        // might have removed that holder's row since. MayPredateCleanup is true only for a lost lease, so ThrowIfLost always throws here.
+        var unverifiable = readWithoutToken.Find(held => held.MayPredateCleanup);
+        unverifiable?.Lease.ThrowIfLost();
+
+        while (locks.Count > 0)
+        {
+            var superseded = await Rows.RecordAsync(session, locks, cancellationToken).ConfigureAwait(false);
+            if (superseded is null)
+                break;
+
+            // This call usually throws. If it allows the command, try again without that lock.
+            OnNewerToken(superseded);
+            locks.Remove(superseded);
+        }
+
+        foreach (var held in locks)
+        {
+            held.HasUnprotectedRead |= readWithoutToken.Contains(held);
+            held.RecordedIn = check.Transaction;
+            checker.SnapshotWarning.Check(check.Transaction, [held], LockEnlistment.TokenRecorded);
+
+            Rows.GetLeaseState(held).IsRecorded = true;
+            var state = check.Transaction is null ? RowState.Recorded : RowState.Updated;
+            OnPassed(held, state, hasRecorded: true);
+        }
+    }
+
+    /// <summary>
+    /// Rejects the work of a lease whose row has a newer token. A query is still allowed if the handler might already have committed a write. A command that
+    /// has outlived its request is also allowed, with a warning.
+    /// </summary>
+    private void OnNewerToken(HeldLock held)
+    {
+        if (MayQueryWhenSuperseded(held))
+            Result = CheckResult.Superseded;
+        else if (held.IsAbandonedByRequest)
+            checker.Warnings.OnWriteAfterRequest(held.Request);
+        else
+            throw Rows.CreateRejection(held);
+    }
+
+    // A query is allowed after the handler might have committed, because its failure would make the caller retry work that is already stored.
+    private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
+
+    /// <summary>Caches the state of a row, and makes a row lock known to the other transactions of the lease, so that they don't wait for it.</summary>
+    /// <param name="held">The lock whose check has passed.</param>
+    /// <param name="state">The state that the row has reached.</param>
+    /// <param name="hasRecorded">Whether the check has written the token to the row, as opposed to finding it there.</param>
+    private void OnPassed(HeldLock held, RowState state, bool hasRecorded)
+    {
+        // If the token is already committed, don't replace that state with one that is valid only until this transaction ends.
+        var keepsCommittedState = check.IsCommitNext && checker.KnownRows.GetState(held, transaction: null) == RowState.Recorded;
+        if (!keepsCommittedState)
+            checker.KnownRows.SetState(held, state, check.Transaction);
+
+        if (state < RowState.Locked)
+            return;
+
+        var transaction = check.Transaction!;
+        transaction.MarkRowLocked(held);
+        if (!check.IsCommitNext)
+        {
+            // Recording the token has written the row. Verifying it has only acquired a shared lock, which other transactions of the lease can also acquire.
+            var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded);
+            Rows.GetLeaseState(held).Add(holder);
+        }
+        else if (state == RowState.Updated && checker.HasInterceptors)
+        {
+            // An interceptor might write through another context before the commit, and must not wait for this row. IsAutomatic is false so that SqlFence
+            // still waits for it, because the transaction of SqlFence could outlast this one.
+            var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false };
+            Rows.GetLeaseState(held).Add(holder);
+        }
+    }
+
+    /// <summary>
+    /// Determines whether the handler might have read data that its fencing token didn't protect. If a token that was already recorded must be recorded
+    /// again, it was rolled back or is in another fence table, so a previous holder might have committed since the read.
+    /// </summary>
+    private bool HasReadWithoutToken(HeldLock held)
+    {
+        if (!held.HasRead)
+            return false;
+
+        // The application might have read in any schema, so a token that was recorded elsewhere might not have protected that read.
+        if (checker.IsConnectionExposed)
+            return held.WasRecorded;
+
+        // If the token was recorded in this database and wasn't rolled back, the row probably lacks it because the context has switched to another schema.
+        // That's harmless before a read, which the token is about to protect. A write, however, might depend on what was read in the previous schema.
+        var wasRecordedInThisDatabase = Rows.GetLeaseState(held).IsRecorded;
+        var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
+        return wasRecordedInThisDatabase && (check.Effect.Writes() || wasRolledBack);
+    }
+
+    private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
+    {
+        // An idle limit that the application has configured is set as soon as the row is locked, and the default limit only just before the commit. On
+        // MySQL, both are set just before the commit, because the limit remains on the connection and can only be removed after a commit that EF Core sends.
+        var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
+        var needsLimit = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
+        if (!needsLimit)
+            return;
+
+        if (DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
+            check.Transaction!.IdleLimit = await Rows.LimitIdleTimeAsync(transaction, limit, cancellationToken).ConfigureAwait(false);
+    }
+}

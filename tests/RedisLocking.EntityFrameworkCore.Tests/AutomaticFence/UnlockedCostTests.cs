@@ -1,0 +1,85 @@
+using RedisLocking.EntityFrameworkCore.Configuration;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
+
+/// <summary>In an application without <c>[Fenced]</c> and <c>GuardAsync</c>, a request without a lock pays nothing for each entity.</summary>
+[Tier.Unit]
+public sealed class UnlockedCostTests(Databases databases)
+{
+    private const int Rows = 200;
+
+    private static int _conversions;
+
+    [Fact]
+    public async Task Query_without_a_lock_calls_no_extra_converter_and_allocates_at_most_two_percent_more()
+    {
+        var database = await databases.NewAsync(Provider.Sqlite);
+        await using var plain = new ServiceCollection().AddDbContext<NotesDb>(database.Configure).BuildServiceProvider();
+        await using var fenced = new ServiceCollection().AddDbContext<NotesDb>(database.Configure).AddFencing<NotesDb>(options =>
+        {
+            options.GuardOwnTransactions = true;
+
+            // This assembly uses [Fenced], so it must not be inspected.
+            options.GuardUsage = new GuardUsage();
+        }).BuildServiceProvider();
+        await FillAsync(plain);
+        _conversions = 0;
+
+        var plainBytes = MeasureAllocations(plain);
+        var fencedBytes = MeasureAllocations(fenced);
+
+        TestContext.Current.TestOutputHelper!.WriteLine($"{plainBytes} bytes without the fence, {fencedBytes} with it.");
+        _conversions.ShouldBe(0);
+        fencedBytes.ShouldBeLessThanOrEqualTo(plainBytes * 102 / 100);
+    }
+
+    [Fact]
+    public void Guard_usage_is_detected_only_in_an_assembly_that_uses_Fenced_or_GuardAsync()
+    {
+        var usage = new GuardUsage();
+
+        usage.Inspect(typeof(DbContext).Assembly);
+        usage.IsPossible.ShouldBeFalse();
+        usage.Inspect(typeof(Program).Assembly);
+        usage.IsPossible.ShouldBeTrue();
+    }
+
+    private static async Task FillAsync(ServiceProvider services)
+    {
+        await using var scope = services.CreateAsyncScope();
+        var db = scope.ServiceProvider.GetRequiredService<NotesDb>();
+        await db.Database.EnsureCreatedAsync();
+        db.AddRange(Enumerable.Range(1, Rows).Select(id => new Note { Id = id, Tags = ["a", "b"] }));
+        await db.SaveChangesAsync();
+    }
+
+    // Takes the minimum of many runs, because the first ones also compile the query and fill caches.
+    private static long MeasureAllocations(ServiceProvider services) => Enumerable.Range(0, 30).Min(_ =>
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        using (var scope = services.CreateScope())
+            scope.ServiceProvider.GetRequiredService<NotesDb>().Set<Note>().ToList().Count.ShouldBe(Rows);
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    });
+
+    private static string Join(List<string> tags)
+    {
+        _conversions++;
+        return string.Join(',', tags);
+    }
+
+    private static List<string> Split(string tags) => [.. tags.Split(',')];
+
+    private sealed class Note
+    {
+        public int Id { get; set; }
+
+        public List<string> Tags { get; set; } = [];
+    }
+
+    private sealed class NotesDb(DbContextOptions<NotesDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddLockingTables().Entity<Note>().Property(note => note.Tags).HasConversion(tags => Join(tags), tags => Split(tags));
+    }
+}
