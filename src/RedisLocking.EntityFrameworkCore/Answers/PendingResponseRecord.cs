@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Answers;

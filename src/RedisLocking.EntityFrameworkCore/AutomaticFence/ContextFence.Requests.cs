@@ -1,5 +1,5 @@
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;

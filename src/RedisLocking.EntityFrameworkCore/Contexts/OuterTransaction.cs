@@ -3,7 +3,7 @@ using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;

@@ -2,7 +2,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
-namespace RedisLocking.EntityFrameworkCore.Guards;
+namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>
 /// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="TransactionWatch"/>, so that the fencing

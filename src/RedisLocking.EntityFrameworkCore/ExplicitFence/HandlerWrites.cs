@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.Guards;
+namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
 /// <remarks>

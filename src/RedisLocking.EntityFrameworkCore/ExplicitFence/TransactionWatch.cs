@@ -9,7 +9,7 @@ using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.Guards;
+namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>
 /// Monitors a guarded transaction, which is one whose fencing tokens are checked by <c>[Fenced]</c> or <c>GuardAsync</c>, and prevents its context from

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.Guards;
+namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>
 /// Guards the transaction of a context. A guard checks the fencing token of a lease inside the transaction, and then reloads the tracked entities, because
