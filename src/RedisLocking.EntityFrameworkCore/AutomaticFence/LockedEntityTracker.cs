@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 

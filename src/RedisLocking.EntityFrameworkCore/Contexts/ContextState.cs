@@ -9,7 +9,7 @@ using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.ExplicitFence;

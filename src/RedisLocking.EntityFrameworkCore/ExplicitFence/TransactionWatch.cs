@@ -5,8 +5,8 @@ using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tables;
-using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.ExplicitFence;

@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 

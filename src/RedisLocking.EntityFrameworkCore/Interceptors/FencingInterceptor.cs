@@ -7,7 +7,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
-using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.EntityFrameworkCore.Reloading;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 

@@ -6,8 +6,8 @@ using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tables;
-using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;

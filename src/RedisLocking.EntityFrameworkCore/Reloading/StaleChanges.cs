@@ -1,0 +1,120 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Reloading;
+
+/// <summary>
+/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only values that have actually changed are
+/// compared, not all that <c>Update</c> marks as modified, because the values of an attached entity were never read from the database.
+/// </summary>
+/// <param name="history">The history of the context.</param>
+/// <param name="unsaved">The entries that have changes.</param>
+/// <param name="saved">The members that the transaction has saved. They aren't compared.</param>
+internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> unsaved, SavedMembers saved)
+{
+    private readonly LoadedValues _values = history.Values;
+    private readonly StoredRows _rows = new(history.Context);
+    private readonly HashSet<(EntityEntry Owner, INavigation Column)> _checkedJson = [];
+
+    private LoadedJson Json => field ??= new LoadedJson(history.Context, saved, _values);
+
+    public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
+    {
+        // An entity that is inserted or deleted as a whole isn't compared, and neither are the objects that it owns.
+        var addedOrRemovedRoots = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
+        var addedOrRemoved = TrackedEntities.ToEntitySet(addedOrRemovedRoots.SelectMany(EntityMemberExtensions.WithOwned));
+        var checks = unsaved
+            .Where(entry => !addedOrRemoved.Contains(entry.Entity))
+            .Select(CreateCheck)
+            .OfType<Check>()
+            .ToList();
+        await _rows.ReadAsync(checks.Select(check => check.Row), cancellationToken).ConfigureAwait(false);
+        return [.. checks.Where(check => check.IsStale(_rows.Find(check.Row))).Select(check => check.Changed)];
+    }
+
+    private Check? CreateCheck(EntityEntry entry)
+    {
+        if (!entry.Metadata.IsOwned())
+            return CreateEntityCheck(entry);
+
+        return entry.Metadata.IsMappedToJson() ? CreateJsonCheck(entry) : CreateOwnedCheck(entry);
+    }
+
+    private bool IsChanged(PropertyEntry property) =>
+        property.IsModified && !_values.WasLoadedAs(property, property.CurrentValue) && !LacksOriginalValue(property);
+
+    // If an entity was never loaded, the original value of a shadow property is only a placeholder, which must not be compared with the database.
+    private bool LacksOriginalValue(PropertyEntry property) =>
+        property.Metadata.IsShadowProperty() && history.WasNeverLoaded(property.EntityEntry) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
+
+    private bool DiffersFromLoaded(List<PropertyEntry> properties, StoredRow row) =>
+        properties.Exists(property => !_values.WasLoadedAs(property, row.GetValue(property.Metadata)));
+
+    // Returns the properties that this transaction hasn't saved, whether or not they have changed.
+    private IEnumerable<PropertyEntry> GetUnsavedProperties(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
+
+    // A deleted row isn't reported here, because the save itself then fails.
+    private Check? CreateEntityCheck(EntityEntry entry)
+    {
+        var changed = GetUnsavedProperties(entry).Where(IsChanged).ToList();
+        var complexes = entry.Metadata.GetComplexProperties().Where(complex => !saved.Contains(entry, complex)).ToList();
+        if (changed.Count + complexes.Count == 0)
+            return null;
+
+        var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
+        return new(Changed: entry, Row: entry, IsStale: row => row is not null && (DiffersFromLoaded(changed, row) || HasComplexConflict(row)));
+
+        bool HasComplexConflict(StoredRow row) =>
+            complexes.Exists(complex => ComplexValues.HasConflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)));
+    }
+
+    private Check? CreateOwnedCheck(EntityEntry owned)
+    {
+        if (owned.State == EntityState.Added)
+            return CreateAddedOwnedCheck(owned);
+
+        var overwritten = GetUnsavedProperties(owned)
+            .Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property)))
+            .ToList();
+        if (overwritten.Count == 0)
+            return null;
+
+        return new(Changed: owned, Row: owned, IsStale: row => row is null || DiffersFromLoaded(overwritten, row));
+    }
+
+    private Check? CreateAddedOwnedCheck(EntityEntry owned)
+    {
+        var isCollectionElement = !owned.Metadata.FindOwnership()!.IsUnique;
+        if (isCollectionElement)
+            return null;
+
+        // A replaced object has two entries with one key. The deleted one has the values that were loaded, so it's checked instead.
+        var key = owned.Metadata.FindPrimaryKey()!;
+        var replacesObject = unsaved.Exists(
+            other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
+        if (replacesObject)
+            return null;
+
+        // The reference was null when it was loaded, so an existing row was written by another transaction.
+        return new(Changed: owned, Row: owned, IsStale: row => row is not null);
+    }
+
+    // A save might write the whole column, or address an element by its position. The column is therefore compared as one value.
+    private Check? CreateJsonCheck(EntityEntry owned)
+    {
+        var isOnlyMarkedModified = owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged);
+        if (isOnlyMarkedModified || Json.FindColumn(owned) is not var (owner, column))
+            return null;
+        if (!_checkedJson.Add((owner, column)))
+            return null;
+
+        return new(Changed: owned, Row: owner, IsStale: row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity));
+    }
+
+    /// <summary>Represents the comparison of one changed entry with the database.</summary>
+    /// <param name="Changed">The entry with the change.</param>
+    /// <param name="Row">The entry whose database row is compared.</param>
+    /// <param name="IsStale">Returns whether the change is stale. It receives that row, or null if the row was deleted.</param>
+    private sealed record Check(EntityEntry Changed, EntityEntry Row, Func<StoredRow?, bool> IsStale);
+}

@@ -1,0 +1,183 @@
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.Reloading;
+
+/// <summary>
+/// Records how each entity of a context was loaded. EF Core doesn't retain this information, but it's needed to reload the entities after a guard, which is
+/// the check of a lock's fencing token in a transaction.
+/// </summary>
+/// <remarks>
+/// The history is valid until the context is disposed or returned to its pool. If the context doesn't use the fencing interceptor, the history starts at
+/// the first guard and isn't notified of the context's commands.
+/// </remarks>
+internal sealed class TrackingHistory
+{
+    private readonly DbContextId _contextId;
+
+    // The boxed EntityState in which each entity that didn't come from a query was first tracked. The keys are weak, because ChangeTracker.Clear raises no
+    // event.
+    private readonly ConditionalWeakTable<object, object> _origins = [];
+
+    // The IDs of the FromSql commands and IgnoreQueryFilters commands whose results are being read.
+    private readonly HashSet<Guid> _rawQueries = [];
+    private readonly HashSet<Guid> _unfilteredQueries = [];
+
+    // Whether the context has tracked an entity whose in-place changes EF Core might not detect.
+    private bool _canHideChanges;
+
+    public TrackingHistory(DbContext context, bool observesCommands)
+    {
+        Context = context;
+        _contextId = context.ContextId;
+        ObservesCommands = observesCommands;
+        Filters = new FilterResults(context.Model);
+        Sources = new RowSources(context);
+        Lost = new LostChanges(Values);
+        Start();
+    }
+
+    public DbContext Context { get; }
+
+    /// <summary>Gets whether the history is still valid. It's false after the context is returned to its pool, which removes the event handlers.</summary>
+    public bool IsCurrent => _contextId == Context.ContextId;
+
+    /// <summary>Gets whether every command of the context is passed to <see cref="OnCommand"/>.</summary>
+    public bool ObservesCommands { get; }
+
+    public LoadedValues Values { get; } = new();
+
+    public FilterResults Filters { get; }
+
+    public RowSources Sources { get; }
+
+    // The changes that a save would omit because a reload has detached an entity or replaced a value.
+    public LostChanges Lost { get; }
+
+    // The changes that a [Fenced] handler hadn't saved when its transaction was committed.
+    public UnsavedHandlerChanges LeftUnsaved { get; } = new();
+
+    /// <summary>
+    /// Gets or sets whether a guard has checked a lock's fencing token in this context. Until then, the history doesn't collect the data that is needed only
+    /// when a later, nested guard reloads the entities.
+    /// </summary>
+    public bool IsGuarded { get; set; }
+
+    /// <summary>Gets or sets a callback that fails the guarded transaction when a save is rejected.</summary>
+    public Action<Exception>? OnRejection { get; set; }
+
+    public void OnCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
+    {
+        if (source != CommandSource.LinqQuery)
+            Filters.RecordWrite(sql);
+        if (source == CommandSource.FromSqlQuery)
+            _rawQueries.Add(id);
+        else if (source == CommandSource.LinqQuery && ignoresFilters)
+            _unfilteredQueries.Add(id);
+    }
+
+    public void OnResultsRead(Guid command)
+    {
+        _rawQueries.Remove(command);
+        _unfilteredQueries.Remove(command);
+    }
+
+    /// <summary>
+    /// Returns whether the application has attached, updated or removed the entity without loading it, in which case its shadow properties weren't loaded
+    /// either. Updates and removals are recorded only after the first guard.
+    /// </summary>
+    public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
+
+    /// <summary>Returns whether the application has attached the entity, so that EF Core assumes that its values came from the database.</summary>
+    public bool IsAttached(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Unchanged;
+
+    /// <summary>Returns whether the context has inserted the entity after its first guard.</summary>
+    public bool WasAdded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Added;
+
+    public void OnReloaded(EntityEntry entry, bool keepsChanges)
+    {
+        if (WasNeverLoaded(entry))
+            _origins.Remove(entry.Entity);
+        Values.RememberSnapshots(entry, overwrite: !keepsChanges);
+        Values.RememberOriginals(entry);
+    }
+
+    private void Start()
+    {
+        var tracker = Context.ChangeTracker;
+        tracker.Tracked += (_, args) => OnTracked(args.Entry, args.FromQuery);
+        tracker.StateChanged += OnStateChanged;
+        Context.SavingChanges += OnSaving;
+        Context.SavedChanges += (_, _) => Values.OnSaved();
+
+        // A history that observes commands is created before the context's first command, so no entity that is already tracked came from a query.
+        using var pause = new DetectionPause(tracker);
+        foreach (var entry in tracker.Entries())
+            OnTracked(entry, fromQuery: !ObservesCommands);
+    }
+
+    private void OnTracked(EntityEntry entry, bool fromQuery)
+    {
+        LeftUnsaved.Remove(entry.Entity);
+        if (!fromQuery)
+            RecordOrigin(entry);
+        else if (_rawQueries.Count > 0)
+            Sources.MarkLoadedFromSql(entry.Metadata);
+
+        var filtersWereApplied = ObservesCommands && _rawQueries.Count == 0 && _unfilteredQueries.Count == 0;
+        if (fromQuery && filtersWereApplied)
+            Filters.RecordResult(entry, passes: true);
+        else
+            Filters.Forget(entry);
+
+        if (IsGuarded)
+            Values.RememberOriginals(entry);
+        if (LoadedValues.CanHideChanges(entry.Metadata))
+        {
+            _canHideChanges = true;
+            Values.RememberSnapshots(entry, overwrite: true);
+        }
+    }
+
+    private void RecordOrigin(EntityEntry entry)
+    {
+        // Before the first guard, only attached entities are recorded. After it, Update and Remove don't overwrite an origin that is already known.
+        var isAttached = entry.State == EntityState.Unchanged;
+        var isAddedAfterGuard = entry.State == EntityState.Added && IsGuarded;
+        if (isAttached || isAddedAfterGuard)
+            _origins.AddOrUpdate(entry.Entity, entry.State);
+        else if (IsGuarded)
+            _origins.TryAdd(entry.Entity, entry.State);
+    }
+
+    private void OnStateChanged(object? sender, EntityStateChangedEventArgs args)
+    {
+        if (!TrackedEntities.IsUnsaved(args.Entry))
+            LeftUnsaved.Remove(args.Entry.Entity);
+
+        if (args.NewState == EntityState.Modified)
+            Filters.OnModified(args.Entry);
+        else if (args.NewState == EntityState.Unchanged && IsGuarded)
+            Values.RememberOriginals(args.Entry);
+    }
+
+    private void OnSaving(object? sender, SavingChangesEventArgs args)
+    {
+        LeftUnsaved.ThrowIfSaveIncludesChanges(Context);
+        if (!_canHideChanges && Lost.IsEmpty)
+            return;
+
+        List<EntityEntry> entries = [.. Context.ChangeTracker.Entries()];
+        var reasons = Lost.TakeDescriptions(entries);
+        if (reasons.Count > 0)
+        {
+            var rejection = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
+            OnRejection?.Invoke(rejection);
+            throw rejection;
+        }
+
+        Values.OnSaving(entries.Where(entry => entry.State is EntityState.Added or EntityState.Modified));
+    }
+}
