@@ -5,11 +5,11 @@ using Microsoft.Extensions.Hosting;
 using RedisLocking;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Interceptors;
 using RedisLocking.EntityFrameworkCore.Leases;
+using RedisLocking.EntityFrameworkCore.Responses;
 using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;

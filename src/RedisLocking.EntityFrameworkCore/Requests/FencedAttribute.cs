@@ -2,9 +2,9 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Requests;
+using RedisLocking.EntityFrameworkCore.Responses;
 using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace RedisLocking;

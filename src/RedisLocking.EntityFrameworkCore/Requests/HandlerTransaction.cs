@@ -3,10 +3,10 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.EntityFrameworkCore.Reloading;
+using RedisLocking.EntityFrameworkCore.Responses;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Sql;
 

@@ -10,7 +10,7 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.EntityFrameworkCore.Tables;
 
-namespace RedisLocking.EntityFrameworkCore.Answers;
+namespace RedisLocking.EntityFrameworkCore.Responses;
 
 /// <summary>
 /// Stores the responses of idempotent requests in the database of a context. Each call creates a separate context, so it connects with the application's data

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.Answers;
+namespace RedisLocking.EntityFrameworkCore.Responses;
 
 /// <summary>Accesses the pending idempotency record of a request from within its fenced transaction.</summary>
 /// <remarks>
