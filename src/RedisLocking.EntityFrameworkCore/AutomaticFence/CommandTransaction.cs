@@ -17,7 +17,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     // SQL Server's error "New transaction is not allowed because there are other threads running in the session".
     private const string SqlServerHasOpenReader = "3988";
 
-    public GuardedTransaction Guarded { get; } = new(local) { IsHidden = true };
+    public AutomaticFenceTransaction Guarded { get; } = new(local) { IsHidden = true };
 
     public DbCommand Command => command;
 

@@ -84,7 +84,7 @@ internal sealed partial class ContextFence
     public async Task BeforeCommandAsync(DbCommand command, CommandFacts facts, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var effect = facts.Effect;
-        GuardedTransaction? transaction = null;
+        AutomaticFenceTransaction? transaction = null;
         if (steps.HasFlag(FenceSteps.DependOnLocks))
             transaction = _hiddenTransaction?.Guarded ?? _transaction;
         if (transaction is not null)
@@ -105,7 +105,7 @@ internal sealed partial class ContextFence
             OnSchemaMayHaveChanged();
     }
 
-    private void WarnBeforeCommand(FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction)
+    private void WarnBeforeCommand(FenceSteps steps, List<HeldLock> locks, AutomaticFenceTransaction? transaction)
     {
         if (steps.HasFlag(FenceSteps.WarnOfOldEntities))
             _entityTracker.OldEntities.WarnOfSave();
@@ -115,8 +115,9 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>Performs the steps that access the database. Returns the transaction that the command runs in, which can be a new hidden one.</summary>
-    private async ValueTask<GuardedTransaction?> PerformTokenStepsAsync(
-        DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction, CancellationToken cancellationToken)
+    private async ValueTask<AutomaticFenceTransaction?> PerformTokenStepsAsync(
+        DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, AutomaticFenceTransaction? transaction,
+        CancellationToken cancellationToken)
     {
         if (steps.HasFlag(FenceSteps.RecheckToken))
             await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
@@ -147,7 +148,7 @@ internal sealed partial class ContextFence
             OpenTracker.IsOpenedByApplication = false;
     }
 
-    private void TrackWrite(GuardedTransaction? transaction, SqlEffect effect, List<HeldLock> locks)
+    private void TrackWrite(AutomaticFenceTransaction? transaction, SqlEffect effect, List<HeldLock> locks)
     {
         transaction?.OnWrite(effect);
         foreach (var held in locks.Where(static held => !held.HasIndependentCommits))
@@ -172,7 +173,7 @@ internal sealed partial class ContextFence
             TrackEffectOnTransaction(transaction, facts);
     }
 
-    private void TrackEffectOnTransaction(GuardedTransaction transaction, CommandFacts facts)
+    private void TrackEffectOnTransaction(AutomaticFenceTransaction transaction, CommandFacts facts)
     {
         var effect = facts.Effect;
 
@@ -188,7 +189,7 @@ internal sealed partial class ContextFence
             transaction.HasSnapshot = _checker.Rows.UsesSnapshots(transaction);
     }
 
-    private TransactionKind GetTransactionKind(GuardedTransaction? transaction, bool isExposed)
+    private TransactionKind GetTransactionKind(AutomaticFenceTransaction? transaction, bool isExposed)
     {
         if (transaction?.FindSession(connection.DbConnection) is null)
             return TransactionKind.None;
@@ -214,7 +215,7 @@ internal sealed partial class ContextFence
     }
 
     // After a deadlock or an implicit commit, MySQL autocommits each later write, which bypasses the check before the commit. A new transaction prevents that.
-    private async Task RestartTransactionIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
+    private async Task RestartTransactionIfEndedAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
     {
         var session = transaction.FindSession(connection.DbConnection)!;
         var isFenced = transaction is { DriverTransaction: not null, Locks.Count: > 0, Rejection: null };

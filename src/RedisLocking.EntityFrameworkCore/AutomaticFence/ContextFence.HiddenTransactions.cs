@@ -12,7 +12,7 @@ internal sealed partial class ContextFence
     private CommandTransaction? _hiddenTransaction;
 
     // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
-    private GuardedTransaction? _hiddenTransactionOfSave;
+    private AutomaticFenceTransaction? _hiddenTransactionOfSave;
 
     public void OnReaderOpened(DbCommand command, DbDataReader reader)
     {
@@ -59,7 +59,7 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>Wraps a command that would autocommit in a transaction that has locked the fence rows. Returns null if that isn't possible.</summary>
-    private async Task<GuardedTransaction?> BeginHiddenTransactionAsync(
+    private async Task<AutomaticFenceTransaction?> BeginHiddenTransactionAsync(
         DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         // Record the tokens before the transaction begins, so that they remain recorded if the command fails.
@@ -90,7 +90,7 @@ internal sealed partial class ContextFence
         return hidden.Guarded;
     }
 
-    private RowCheck CreateHiddenTransactionCheck(GuardedTransaction transaction, SqlEffect effect, FenceSteps steps, bool includesCommit)
+    private RowCheck CreateHiddenTransactionCheck(AutomaticFenceTransaction transaction, SqlEffect effect, FenceSteps steps, bool includesCommit)
     {
         // CommandRules omits the idle limit only for a query, whose rows are streamed to the application.
         var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);

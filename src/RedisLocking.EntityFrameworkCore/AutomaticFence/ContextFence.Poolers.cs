@@ -78,7 +78,7 @@ internal sealed partial class ContextFence
         }
     }
 
-    private void OnThreadBlocked(HeldLock held, GuardedTransaction? transaction, TimeSpan duration, bool wasImmediate)
+    private void OnThreadBlocked(HeldLock held, AutomaticFenceTransaction? transaction, TimeSpan duration, bool wasImmediate)
     {
         if (transaction?.SessionId is long sessionId)
         {

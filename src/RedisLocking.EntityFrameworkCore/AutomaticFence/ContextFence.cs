@@ -49,7 +49,7 @@ internal sealed partial class ContextFence(
     };
 
     private readonly LockedEntityTracker _entityTracker = new(connection.Context);
-    private GuardedTransaction? _transaction;
+    private AutomaticFenceTransaction? _transaction;
 
     // True if the database session might have a setting that selects another schema. Such a setting is lost when the connection is reopened.
     private bool _mayHaveSessionSettings;
@@ -286,7 +286,7 @@ internal sealed partial class ContextFence(
         return CheckSynchronouslyAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), delay: null);
     }
 
-    private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)
+    private RowCheck CreateCommitCheck(AutomaticFenceTransaction transaction, SqlEffect effect)
     {
         // The gate must be closed before the search, which would otherwise miss a transaction that begins a moment later.
         transaction.UpdateGate.Close();
@@ -298,14 +298,14 @@ internal sealed partial class ContextFence(
     }
 
     /// <summary>Makes the commit depend on the locks, and logs a warning if the transaction has created its snapshot before one of them.</summary>
-    private void DependOn(GuardedTransaction transaction, List<HeldLock> locks)
+    private void DependOn(AutomaticFenceTransaction transaction, List<HeldLock> locks)
     {
         _checker.SnapshotWarning.Check(transaction, locks.Where(held => !transaction.Locks.Contains(held)), LockEnlistment.Added);
         transaction.DependOn(locks);
     }
 
     /// <summary>Returns the state of the context's transaction or <c>TransactionScope</c>, or null if it has neither. The state is created on demand.</summary>
-    private GuardedTransaction? GetCurrentTransaction()
+    private AutomaticFenceTransaction? GetCurrentTransaction()
     {
         var identity = (object?)connection.CurrentTransaction ?? FindEnlistedScope();
         if (_transaction is not null && !_transaction.Identity.Equals(identity))
@@ -315,7 +315,7 @@ internal sealed partial class ContextFence(
         }
 
         if (identity is not null)
-            _transaction ??= GuardedTransaction.Create(identity);
+            _transaction ??= AutomaticFenceTransaction.Create(identity);
         return _transaction;
     }
 

@@ -84,7 +84,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Returns whether the first read of the transaction creates a snapshot that all later reads use.</summary>
-    public bool UsesSnapshots(GuardedTransaction transaction)
+    public bool UsesSnapshots(AutomaticFenceTransaction transaction)
     {
         if (!transaction.IsOpen)
             return false;
@@ -98,7 +98,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// Returns whether the statement that records a token would create the transaction's snapshot before it locks the fence row. If that statement has to
     /// wait for the previous holder to commit, the snapshot doesn't include that commit. The database reports a conflict only if the commit updated the row.
     /// </summary>
-    public bool CreatesSnapshotBeforeLocking(GuardedTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
+    public bool CreatesSnapshotBeforeLocking(AutomaticFenceTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
 
     public SqlEffect GetEffect(string sql) => RawSql.GetEffect(sql, Database);
 

@@ -46,7 +46,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     public static void OnSaveOfOldEntity(RunningRequest? request, string entityTypeName) =>
         request?.WarnOnce(FencingLog.SavingEntityLoadedBeforeLock, entityTypeName);
 
-    public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
+    public void BeforeCommand(List<HeldLock> locks, AutomaticFenceTransaction? transaction, FenceSteps steps)
     {
         if (steps.HasFlag(FenceSteps.WarnOfSharedLock))
             RunningRequest.Innermost?.WarnOnce(FencingLog.WriteUnderSharedLock, ContextName);
@@ -64,7 +64,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     /// Logs a warning for a second query under a read lock, unless both queries use the same snapshot. Read locks aren't fenced, so a writer that was
     /// paused and lost its lock could commit between the two queries.
     /// </summary>
-    public void BeforeUnfencedRead(GuardedTransaction? transaction)
+    public void BeforeUnfencedRead(AutomaticFenceTransaction? transaction)
     {
         var reader = RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read });
         if (reader is not { Lease: { } lease })
@@ -109,7 +109,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     private static bool HasAcquiredLockWithoutScope(RunningRequest request) =>
         request is { Transactions: null, Lease: { } lease } && !lease.IsShared() && HeldLock.From(request).Any();
 
-    private static bool HasCommittedInOtherTransaction(HeldLock held, GuardedTransaction? current) =>
+    private static bool HasCommittedInOtherTransaction(HeldLock held, AutomaticFenceTransaction? current) =>
         held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != current;
 
     private static string? FindRemedy(DbException failure, bool neededServerConnection) => failure switch

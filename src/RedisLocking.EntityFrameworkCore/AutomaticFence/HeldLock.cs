@@ -17,7 +17,7 @@ internal sealed class HeldLock
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> ByLease = [];
 
     private readonly DateTimeOffset _createdAt;
-    private ImmutableList<GuardedTransaction> _transactions = [];
+    private ImmutableList<AutomaticFenceTransaction> _transactions = [];
 
     private HeldLock(ILockLease lease, RunningRequest request)
     {
@@ -83,10 +83,10 @@ internal sealed class HeldLock
     public bool HasUnprotectedRead { get; set; }
 
     /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
-    public GuardedTransaction? RecordedIn { get; set; }
+    public AutomaticFenceTransaction? RecordedIn { get; set; }
 
     /// <summary>Gets or sets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
-    public GuardedTransaction? WrittenIn { get; set; }
+    public AutomaticFenceTransaction? WrittenIn { get; set; }
 
     /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
     public bool HasIndependentCommits => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
@@ -112,11 +112,11 @@ internal sealed class HeldLock
     public static List<HeldLock> FromCurrentFlow() => [.. RunningRequest.InCurrentFlow().SelectMany(From)];
 
     /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
-    public void AddTransaction(GuardedTransaction transaction) =>
+    public void AddTransaction(AutomaticFenceTransaction transaction) =>
         ImmutableInterlocked.Update(ref _transactions, static (current, added) => current.RemoveAll(other => !other.IsOpen).Add(added), transaction);
 
-    public IEnumerable<GuardedTransaction> GetTransactionsOtherThan(GuardedTransaction transaction) =>
+    public IEnumerable<AutomaticFenceTransaction> GetTransactionsOtherThan(AutomaticFenceTransaction transaction) =>
         _transactions.Where(other => !other.IsSameAs(transaction));
 
-    public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => GetTransactionsOtherThan(transaction).Any(static other => other.IsOpen);
+    public bool HasOpenTransactionOtherThan(AutomaticFenceTransaction transaction) => GetTransactionsOtherThan(transaction).Any(static other => other.IsOpen);
 }

@@ -7,13 +7,13 @@ namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 /// <remarks>Contexts don't share this cache, because two contexts with the same connection string can use different schemas.</remarks>
 internal sealed class KnownRows(IRelationalConnection connection)
 {
-    private readonly Dictionary<HeldLock, (RowState State, GuardedTransaction? Transaction)> _rows = [];
+    private readonly Dictionary<HeldLock, (RowState State, AutomaticFenceTransaction? Transaction)> _rows = [];
 
     // Identifies the database that the cached states belong to.
     private (string? ContextConnectionString, string DriverConnectionString, string Database) _location;
 
     /// <summary>Gets the state of a row. A state that was reached in a transaction applies only in that transaction, which can be rolled back.</summary>
-    public RowState GetState(HeldLock held, GuardedTransaction? transaction)
+    public RowState GetState(HeldLock held, AutomaticFenceTransaction? transaction)
     {
         ClearIfDatabaseChanged();
         if (!_rows.TryGetValue(held, out var row))
@@ -23,7 +23,7 @@ internal sealed class KnownRows(IRelationalConnection connection)
         return isValid ? row.State : RowState.Unknown;
     }
 
-    public void SetState(HeldLock held, RowState state, GuardedTransaction? transaction)
+    public void SetState(HeldLock held, RowState state, AutomaticFenceTransaction? transaction)
     {
         // Remove the leases of completed requests, so that a long-lived context doesn't retain every lease that it has worked under.
         var completedLocks = _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList();

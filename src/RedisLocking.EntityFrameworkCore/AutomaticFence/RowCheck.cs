@@ -40,7 +40,7 @@ internal enum CheckResult
 /// <param name="RequiredState">The state that the rows must reach.</param>
 /// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
 /// <param name="Effect">What the command or commit that follows the check does.</param>
-internal sealed record RowCheck(RowState RequiredState, GuardedTransaction? Transaction, SqlEffect Effect)
+internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
     /// Gets whether the transaction commits without returning to the handler after this check. The default timeout for idle transactions is set only in that
@@ -66,17 +66,17 @@ internal sealed record RowCheck(RowState RequiredState, GuardedTransaction? Tran
     public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 
     /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>
-    public static RowCheck Record(GuardedTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);
+    public static RowCheck Record(AutomaticFenceTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);
 
     /// <summary>Creates a check that verifies the tokens, and locks their rows until the transaction ends.</summary>
-    public static RowCheck Lock(GuardedTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
+    public static RowCheck Lock(AutomaticFenceTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
 
     /// <summary>Creates the check that directly precedes a commit.</summary>
     /// <remarks>
     /// An update would conflict with another open transaction of the same lease, which could wait for the row or fail with a serialization error.
     /// In that case, the row is only locked.
     /// </remarks>
-    public static RowCheck BeforeCommit(GuardedTransaction transaction, SqlEffect effect, bool hasOtherTransaction)
+    public static RowCheck BeforeCommit(AutomaticFenceTransaction transaction, SqlEffect effect, bool hasOtherTransaction)
     {
         var updatesRows = effect.Writes() && !hasOtherTransaction;
         return new(updatesRows ? RowState.Updated : RowState.Locked, transaction, effect) { IsCommitNext = true };

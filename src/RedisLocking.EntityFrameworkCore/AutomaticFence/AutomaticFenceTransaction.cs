@@ -20,7 +20,7 @@ namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 /// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
 /// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
 /// </param>
-internal sealed class GuardedTransaction(object identity)
+internal sealed class AutomaticFenceTransaction(object identity)
 {
     private readonly HashSet<HeldLock> _lockedRows = [];
     private volatile bool _hasEnded;
@@ -98,9 +98,9 @@ internal sealed class GuardedTransaction(object identity)
     };
 
     /// <summary>Creates the state of a transaction. For a <c>TransactionScope</c>, it also subscribes to the outcome, which EF Core doesn't report.</summary>
-    public static GuardedTransaction Create(object identity)
+    public static AutomaticFenceTransaction Create(object identity)
     {
-        var transaction = new GuardedTransaction(identity);
+        var transaction = new AutomaticFenceTransaction(identity);
         if (identity is Transaction scope)
         {
             scope.TransactionCompleted += (_, ended) =>
@@ -138,7 +138,7 @@ internal sealed class GuardedTransaction(object identity)
     }
 
     /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
-    public bool IsSameAs(GuardedTransaction other) =>
+    public bool IsSameAs(AutomaticFenceTransaction other) =>
         DriverTransaction is null ? identity.Equals(other.Identity) : DriverTransaction == other.DriverTransaction;
 
     /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
