@@ -36,7 +36,7 @@ internal sealed class ContextState
     // Each value is the request's completion callback.
     private readonly Dictionary<RunningRequest, Action> _requests = [];
     private OuterTransaction? _outer;
-    private TransactionWatch? _watch;
+    private GuardedTransaction? _guarded;
     private TrackingHistory? _history;
     private bool _hasUnobservedCommands;
 
@@ -62,15 +62,15 @@ internal sealed class ContextState
     public ContextFence? Fence { get; }
 
     /// <summary>Gets the object that monitors a transaction that <c>[Fenced]</c> or <c>GuardAsync</c> has guarded, or null if there is none.</summary>
-    public TransactionWatch? Watch
+    public GuardedTransaction? Guarded
     {
         get
         {
-            if (_watch is not { } watch)
+            if (_guarded is not { } guarded)
                 return null;
 
-            var hasEnded = watch.EndIfTransactionCompleted();
-            return hasEnded ? null : watch;
+            var hasEnded = guarded.EndIfTransactionCompleted();
+            return hasEnded ? null : guarded;
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class ContextState
     public OuterTransaction? Outer => _hasFencingTransactionManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
 
     /// <summary>Gets the transaction that the application sees. Inside a <c>[Fenced]</c> handler, it can be a savepoint.</summary>
-    public IDbContextTransaction? Transaction => _watch?.Savepoints is [.., var innermost] ? innermost : Outer;
+    public IDbContextTransaction? Transaction => _guarded?.Savepoints is [.., var innermost] ? innermost : Outer;
 
     /// <summary>
     /// Gets the most recent transaction, which might have completed. This doesn't access the context, so it's safe while another thread uses the context.
@@ -129,18 +129,18 @@ internal sealed class ContextState
         return _outer;
     }
 
-    /// <summary>Returns the watch of the current transaction or <c>TransactionScope</c>, and starts one if there is none.</summary>
-    public TransactionWatch GetOrStartWatch()
+    /// <summary>Returns <see cref="Guarded"/>, and creates it for the current transaction or <c>TransactionScope</c> if necessary.</summary>
+    public GuardedTransaction GetOrCreateGuarded()
     {
-        if (Watch is { } current)
+        if (Guarded is { } current)
             return current;
 
-        _watch = new TransactionWatch(_connection, History)
+        _guarded = new GuardedTransaction(_connection, History)
         {
             IdleLimit = _options?.IdleLimit,
             ScheduleIdleLimitRemoval = Outer is { } outer ? outer.ScheduleIdleLimitRemoval : null,
         };
-        return _watch;
+        return _guarded;
     }
 
     /// <summary>Adds a command to the entity history, which starts with the first command because entities can be loaded before any guard runs.</summary>
@@ -203,8 +203,8 @@ internal sealed class ContextState
         if (Fence is not { } fence || FencedHandlers.FindInOtherContext(Context) is not null)
             return Task.CompletedTask;
 
-        var guarded = RunningRequest.Innermost is { IsFenced: true } request ? HeldLock.From(request) : [];
-        List<HeldLock> enclosing = [.. HeldLock.FromCurrentFlow().Except(guarded)];
+        var guardedLocks = RunningRequest.Innermost is { IsFenced: true } request ? HeldLock.From(request) : [];
+        List<HeldLock> enclosing = [.. HeldLock.FromCurrentFlow().Except(guardedLocks)];
         if (enclosing.Count == 0)
             return Task.CompletedTask;
 
@@ -339,7 +339,7 @@ internal sealed class ContextState
         }
     }
 
-    private bool IsGuardedBy(ILockLease lease) => _watch is { } watch && watch.Leases.Includes(lease);
+    private bool IsGuardedBy(ILockLease lease) => _guarded is { } guarded && guarded.Leases.Includes(lease);
 
     /// <summary>Defers the release of a completing request's lease until its open transaction ends and its unsaved changes are saved.</summary>
     private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? openTransaction)

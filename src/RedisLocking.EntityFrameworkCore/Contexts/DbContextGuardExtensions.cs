@@ -41,7 +41,7 @@ public static class DbContextGuardExtensions
         ArgumentNullException.ThrowIfNull(lease);
         _ = LockingTables.Get(context); // Throws if the model lacks the tables.
         var state = ContextState.GetOrCreate(context);
-        var hasTransaction = state.Watch is not null || context.Database.CurrentTransaction is not null || Transaction.Current is not null;
+        var hasTransaction = state.Guarded is not null || context.Database.CurrentTransaction is not null || Transaction.Current is not null;
         if (!hasTransaction)
         {
             throw new InvalidOperationException(
@@ -50,7 +50,7 @@ public static class DbContextGuardExtensions
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        var watch = state.GetOrStartWatch();
-        return ContextGuard.RunAsync(watch, lease, cancellationToken);
+        var guarded = state.GetOrCreateGuarded();
+        return ContextGuard.RunAsync(guarded, lease, cancellationToken);
     }
 }

@@ -10,12 +10,12 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
 /// Wraps a real database transaction, as opposed to a savepoint inside it. When the transaction is committed or rolled back, this class ends its <see
-/// cref="TransactionWatch"/> and releases the leases that were held for it, unless a later save still needs them. A <c>[Fenced]</c> handler isn't allowed
+/// cref="GuardedTransaction"/> and releases the leases that were held for it, unless a later save still needs them. A <c>[Fenced]</c> handler isn't allowed
 /// to commit it or roll it back.
 /// </summary>
 /// <remarks>
-/// The <em>watch</em> exists if <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in the transaction. It stores the transaction's
-/// first failure, and rethrows it on later use, so that a failed transaction can't be committed.
+/// <see cref="Guarded"/> exists if <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in the transaction. It stores the
+/// transaction's first failure, and rethrows it on later use, so that a failed transaction can't be committed.
 /// </remarks>
 internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
@@ -62,7 +62,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
     }
 
-    protected override TransactionWatch? Watch => state.Watch is { } watch && watch.IsWatching(Inner) ? watch : null;
+    protected override GuardedTransaction? Guarded => state.Guarded is { } guarded && guarded.Represents(Inner) ? guarded : null;
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
@@ -95,7 +95,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
-        var hasFailed = EndOrFailWatch();
+        var hasFailed = EndOrFailGuarded();
         if (!hasFailed && state.Fence is not { WasRejected: true })
             Inner.Rollback();
         Dispose();
@@ -104,7 +104,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfJoinedToHandler();
-        var hasFailed = EndOrFailWatch();
+        var hasFailed = EndOrFailGuarded();
         if (!hasFailed && state.Fence is not { WasRejected: true })
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
@@ -112,7 +112,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public override void Dispose()
     {
-        EndOrFailWatch();
+        EndOrFailGuarded();
         try
         {
             Inner.Dispose();
@@ -128,7 +128,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public override async ValueTask DisposeAsync()
     {
-        EndOrFailWatch();
+        EndOrFailGuarded();
         try
         {
             await Inner.DisposeAsync().ConfigureAwait(false);
@@ -162,7 +162,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     {
         var transaction = Inner.GetDbTransaction();
         var isOwner = Owners.TryGetValue(transaction, out var reference) && reference.TryGetTarget(out var owner) && owner == this;
-        if (isOwner && Watch is not { HasHandler: true })
+        if (isOwner && Guarded is not { HasHandler: true })
             ConnectionBlock.Remove(transaction);
     }
 
@@ -179,27 +179,27 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     private void BeforeCommit()
     {
         ThrowIfJoinedToHandler();
-        if (Watch is not { } watch)
+        if (Guarded is not { } guarded)
             return;
-        if (watch.HasHandler)
-            watch.SetFailure(CreateEndedByHandlerException());
-        watch.ThrowIfFailed();
+        if (guarded.HasHandler)
+            guarded.SetFailure(CreateEndedByHandlerException());
+        guarded.ThrowIfFailed();
 
-        // End the watch before the commit, because it would reject a command that an interceptor of the application sends after the commit.
-        watch.End();
+        // Stop guarding before the commit. Otherwise, a command that an interceptor of the application sends after the commit would be rejected.
+        guarded.End();
     }
 
-    /// <summary>Ends the watch, or fails it if a <c>[Fenced]</c> handler is running. Returns whether the transaction has failed.</summary>
-    private bool EndOrFailWatch()
+    /// <summary>Stops guarding the transaction, or fails it if a <c>[Fenced]</c> handler is running. Returns whether the transaction has failed.</summary>
+    private bool EndOrFailGuarded()
     {
-        if (Watch is not { } watch)
+        if (Guarded is not { } guarded)
             return false;
 
-        if (watch.HasHandler)
-            watch.SetFailure(CreateEndedByHandlerException());
+        if (guarded.HasHandler)
+            guarded.SetFailure(CreateEndedByHandlerException());
         else
-            watch.End();
-        return watch.HasFailed;
+            guarded.End();
+        return guarded.HasFailed;
     }
 
     private InvalidOperationException CreateEndedByHandlerException() => new(

@@ -8,20 +8,20 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 internal static class FencedHandlers
 {
     public static bool IsAnyRunning =>
-        RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
+        RunningRequest.Find(static request => request.DatabaseState is GuardedTransaction { HasHandler: true }) is not null;
 
     /// <summary>Returns the fenced transaction that the context has joined with <c>UseTransaction</c>, or null.</summary>
-    public static TransactionWatch? FindJoined(DbContext? context, DbTransaction? transaction) =>
-        transaction is null ? null : Find(watch => !ReferenceEquals(watch.Context, context) && watch.DriverTransaction == transaction);
+    public static GuardedTransaction? FindJoined(DbContext? context, DbTransaction? transaction) =>
+        transaction is null ? null : Find(guarded => !ReferenceEquals(guarded.Context, context) && guarded.DriverTransaction == transaction);
 
     /// <summary>
     /// Returns whether a <c>[Fenced]</c> handler is running in the context's database. If so, the context can write only in that handler's transaction.
     /// </summary>
-    public static bool IsRunningInDatabaseOf(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
+    public static bool IsRunningInDatabaseOf(DbContext context) => Find(guarded => guarded.IsInDatabaseOf(context)) is not null;
 
     /// <summary>Returns the fenced transaction of another context in the same database, or null.</summary>
-    public static TransactionWatch? FindInOtherContext(DbContext context) =>
-        Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
+    public static GuardedTransaction? FindInOtherContext(DbContext context) =>
+        Find(guarded => !ReferenceEquals(guarded.Context, context) && guarded.IsInDatabaseOf(context));
 
     /// <summary>Rejects a write outside of the handler's transaction. The fence wouldn't cover it, and it could deadlock with that transaction.</summary>
     public static void ThrowIfOutsideFencedTransaction(DbContext? context, DbTransaction? transaction)
@@ -43,9 +43,9 @@ internal static class FencedHandlers
             + $"Use the {fencedContextName} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
     }
 
-    private static TransactionWatch? Find(Func<TransactionWatch, bool> matches)
+    private static GuardedTransaction? Find(Func<GuardedTransaction, bool> matches)
     {
-        var found = RunningRequest.Find(request => request.DatabaseState is TransactionWatch { HasHandler: true } watch && matches(watch));
-        return found?.DatabaseState as TransactionWatch;
+        var found = RunningRequest.Find(request => request.DatabaseState is GuardedTransaction { HasHandler: true } guarded && matches(guarded));
+        return found?.DatabaseState as GuardedTransaction;
     }
 }

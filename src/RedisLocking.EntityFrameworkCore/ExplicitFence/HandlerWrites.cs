@@ -8,10 +8,10 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
 /// <remarks>
-/// A transaction is <em>guarded</em> after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. Its <em>watch</em> stores the
+/// A transaction is <em>guarded</em> after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. It then stores the
 /// first failure and rethrows it on later use, so that a failed transaction can't be committed.
 /// </remarks>
-internal sealed class HandlerWrites(TransactionWatch watch)
+internal sealed class HandlerWrites(GuardedTransaction guarded)
 {
     private bool _isLibraryManagedTransaction;
     private bool _isSaveInProgress;
@@ -59,7 +59,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         // For a save, OnSaved sets HasWritten from the number of saved entities.
         if (!isSave)
         {
-            var effect = RawSql.GetEffect(sql, watch.Tables.FenceTable.Database!);
+            var effect = RawSql.GetEffect(sql, guarded.Tables.FenceTable.Database!);
             HasWritten |= effect is SqlEffect.RawWrite or SqlEffect.Standalone;
         }
     }
@@ -79,7 +79,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     {
         // A handler that doesn't know about the transaction expects each save to be atomic. If the handler starts its own transaction, which is a
         // savepoint here, it's responsible for that transaction, and rolling it back undoes the partial save.
-        var handlerExpectsAtomicSaves = _isLibraryManagedTransaction && watch.HasHandler && watch.Savepoints.Count == 0;
+        var handlerExpectsAtomicSaves = _isLibraryManagedTransaction && guarded.HasHandler && guarded.Savepoints.Count == 0;
         var mayBePartial = _isSaveInProgress && handlerExpectsAtomicSaves;
         _isSaveInProgress = false;
         _isCheckedForSave = false;
@@ -87,11 +87,11 @@ internal sealed class HandlerWrites(TransactionWatch watch)
             return;
 
         // A save of a single row is atomic. An entity that is mapped to multiple tables has a row in each.
-        var rowCount = TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count());
+        var rowCount = TrackedEntities.GetUnsaved(guarded.Context).Sum(entry => entry.Metadata.GetTableMappings().Count());
         if (rowCount > 1)
         {
-            watch.SetFailure(new InvalidOperationException(
-                $"SaveChanges on {watch.Context.GetType().Name} was interrupted and might have written only some rows, so the transaction will not be "
+            guarded.SetFailure(new InvalidOperationException(
+                $"SaveChanges on {guarded.Context.GetType().Name} was interrupted and might have written only some rows, so the transaction will not be "
                 + "committed. EF Core does not roll back a save that is canceled, or any save with AutoSavepointsEnabled = false or "
                 + "MultipleActiveResultSets=true. Do not catch the exception in the handler, or rethrow it."));
         }
@@ -101,12 +101,12 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     // Later writes would autocommit, so query the database if the driver has one of these limitations.
     private async Task ThrowIfEndedAsync()
     {
-        var provider = watch.Tables.Provider;
+        var provider = guarded.Tables.Provider;
         if (provider.EndsTransactionsUnnoticed)
-            await watch.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
+            await guarded.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
         if (!_hasSentRawSql || provider.InverseTransactionProbe is not { } inverseProbe)
             return;
-        if (watch.DriverTransaction is null || LocalTransaction.Find(watch.DriverTransaction) is not { } session)
+        if (guarded.DriverTransaction is null || LocalTransaction.Find(guarded.DriverTransaction) is not { } session)
             return;
 
         // The inverse probe is a statement that fails inside a transaction, so its success shows that the raw SQL has committed or rolled back.
@@ -114,8 +114,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         var error = await session.ExecuteExpectingErrorAsync(inverseProbe).ConfigureAwait(false);
         if (error is null)
         {
-            watch.SetFailure(watch.CreateEndedEarlyException(cause: null));
-            watch.ThrowIfFailed();
+            guarded.SetFailure(guarded.CreateEndedEarlyException(cause: null));
+            guarded.ThrowIfFailed();
         }
     }
 }

@@ -11,16 +11,16 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// </summary>
 /// <remarks>
 /// A <em>fenced transaction</em> is the one that a <c>[Fenced]</c> handler runs in. A <em>guard</em> is the check of a lock's fencing token in it. The
-/// transaction's <em>watch</em> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
+/// <see cref="GuardedTransaction"/> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
 /// </remarks>
-internal sealed class JoinedContexts(TransactionWatch watch)
+internal sealed class JoinedContexts(GuardedTransaction guarded)
 {
     private readonly HashSet<TrackingHistory> _histories = [];
 
     /// <summary>Adds a context and reloads its entities, unless it has already joined.</summary>
     public Task JoinAsync(TrackingHistory history, CancellationToken cancellationToken)
     {
-        watch.ThrowIfFailed();
+        guarded.ThrowIfFailed();
         if (!_histories.Add(history))
             return Task.CompletedTask;
 
@@ -50,7 +50,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         try
         {
             history.IsGuarded = true;
-            history.OnRejection = watch.SetFailure;
+            history.OnRejection = guarded.SetFailure;
             var unsaved = TrackedEntities.GetUnsaved(history.Context);
             if (unsaved.Count == 0)
             {
@@ -70,7 +70,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         }
         catch (Exception failure)
         {
-            watch.SetFailure(failure);
+            guarded.SetFailure(failure);
             throw;
         }
     }
@@ -83,7 +83,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
                 return true; // The context was returned to its pool.
 
             var transaction = history.Context.GetService<IRelationalConnection>().CurrentTransaction;
-            return transaction?.GetDbTransaction() != watch.DriverTransaction;
+            return transaction?.GetDbTransaction() != guarded.DriverTransaction;
         }
         catch (ObjectDisposedException)
         {

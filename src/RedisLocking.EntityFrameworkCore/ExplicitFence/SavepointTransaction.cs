@@ -9,17 +9,17 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// </summary>
 /// <remarks>
 /// The <em>fenced transaction</em> is the database transaction that the handler runs in, in which its lock's fencing token has been checked. Its
-/// <em>watch</em> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
+/// <see cref="GuardedTransaction"/> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
 /// </remarks>
 /// <param name="inner">The fenced transaction.</param>
-/// <param name="watch">The watch of the fenced transaction.</param>
-internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch) : WrappedTransaction(inner)
+/// <param name="guarded">Tracks the leases, writes and failures of the fenced transaction.</param>
+internal sealed class SavepointTransaction(IDbContextTransaction inner, GuardedTransaction guarded) : WrappedTransaction(inner)
 {
-    private readonly string _name = FormattableString.Invariant($"fenced_{watch.Savepoints.Count}");
+    private readonly string _name = FormattableString.Invariant($"fenced_{guarded.Savepoints.Count}");
 
-    protected override TransactionWatch Watch => watch;
+    protected override GuardedTransaction Guarded => guarded;
 
-    private List<SavepointTransaction> OpenSavepoints => watch.Savepoints;
+    private List<SavepointTransaction> OpenSavepoints => guarded.Savepoints;
 
     public void Begin()
     {
@@ -69,7 +69,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
         catch (Exception failure)
         {
-            watch.SetFailure(failure);
+            guarded.SetFailure(failure);
         }
     }
 
@@ -82,15 +82,15 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
         catch (Exception failure)
         {
-            watch.SetFailure(failure);
+            guarded.SetFailure(failure);
         }
     }
 
     private void BeforeCommit()
     {
         ThrowIfEnded();
-        watch.ThrowIfFailed();
-        RunningRequest.Innermost?.WarnOnce(FencingLog.CommitInsideFencedTransaction, watch.Context.GetType().Name);
+        guarded.ThrowIfFailed();
+        RunningRequest.Innermost?.WarnOnce(FencingLog.CommitInsideFencedTransaction, guarded.Context.GetType().Name);
     }
 
     /// <summary>Marks the savepoint as ended, so that the caller can roll back to it. Returns false if it has already ended.</summary>
@@ -101,7 +101,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
             return false;
 
         MarkEnded();
-        watch.ThrowIfFailed();
+        guarded.ThrowIfFailed();
         return true;
     }
 

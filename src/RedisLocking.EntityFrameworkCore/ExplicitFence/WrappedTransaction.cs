@@ -5,12 +5,12 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>
-/// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="TransactionWatch"/>, so that the fencing
+/// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="GuardedTransaction"/>, so that the fencing
 /// tokens can be checked again after a rollback to a savepoint. Derived classes implement commit and rollback.
 /// </summary>
 /// <remarks>
-/// A <em>guard</em> is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. Only a guarded transaction has a <em>watch</em>, which tracks its
-/// guards, saves and failures.
+/// A <em>guard</em> is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. <see cref="Guarded"/> is null unless the
+/// transaction has a guard.
 /// </remarks>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
@@ -22,7 +22,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
 
     public virtual DbTransaction Instance => inner.GetDbTransaction();
 
-    protected abstract TransactionWatch? Watch { get; }
+    protected abstract GuardedTransaction? Guarded { get; }
 
     public abstract void Commit();
 
@@ -66,26 +66,26 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
 
     private void AfterSavepoint(string name)
     {
-        if (Watch is not { } watch)
+        if (Guarded is not { } guarded)
             return;
 
-        watch.Leases.OnSavepointCreated(name);
-        watch.Saves.OnSavepointCreated(name);
+        guarded.Leases.OnSavepointCreated(name);
+        guarded.Saves.OnSavepointCreated(name);
     }
 
     private Task AfterRollbackAsync(string savepoint, CancellationToken cancellationToken)
     {
-        if (Watch is not { } watch)
+        if (Guarded is not { } guarded)
             return Task.CompletedTask;
 
-        watch.Saves.AbandonChanges();
-        var lostChanges = watch.Saves.RollBackTo(savepoint);
+        guarded.Saves.AbandonChanges();
+        var lostChanges = guarded.Saves.RollBackTo(savepoint);
         if (lostChanges is null)
-            return ContextGuard.RestoreGuardsAsync(watch, savepoint, cancellationToken);
+            return ContextGuard.RestoreGuardsAsync(guarded, savepoint, cancellationToken);
 
         // The exception is thrown on the next use, because here it would hide the reason for the rollback.
-        watch.SetFailure(new InvalidOperationException(
-            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lostChanges}. "
+        guarded.SetFailure(new InvalidOperationException(
+            $"A rollback has undone changes of {guarded.Context.GetType().Name} from before the savepoint: {lostChanges}. "
             + "A nested lock's guard saved these changes after the savepoint was created, so the transaction will not be committed. "
             + "Call SaveChangesAsync before BeginTransaction or CreateSavepoint, or make the changes after it."));
         return Task.CompletedTask;

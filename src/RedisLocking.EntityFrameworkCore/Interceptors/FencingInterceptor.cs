@@ -13,7 +13,7 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Reports each command to the <see cref="ContextState"/> of its context, and rejects commands that would bypass a guarded transaction.</summary>
 /// <remarks>
-/// A transaction is guarded after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. A <see cref="TransactionWatch"/> tracks
+/// A transaction is guarded after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. A <see cref="GuardedTransaction"/> tracks
 /// the writes and failures of each such transaction.
 /// </remarks>
 internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
@@ -47,7 +47,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         return result;
     }
 
-    public void SaveChangesCanceled(DbContextEventData eventData) => FindWatch(eventData)?.Writes.OnSaveInterrupted();
+    public void SaveChangesCanceled(DbContextEventData eventData) => FindGuarded(eventData)?.Writes.OnSaveInterrupted();
 
     public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -56,7 +56,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     }
 
     public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
-        FindWatch(eventData)?.Writes.OnSaveRolledBack();
+        FindGuarded(eventData)?.Writes.OnSaveRolledBack();
 
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -66,8 +66,8 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData)
     {
-        var watch = FindWatch(eventData) ?? FencedHandlers.FindJoined(eventData.Context, command.Transaction);
-        watch?.OnError();
+        var guarded = FindGuarded(eventData) ?? FencedHandlers.FindJoined(eventData.Context, command.Transaction);
+        guarded?.OnError();
     }
 
     public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
@@ -82,7 +82,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (eventData.Context is not { } context || !FencedHandlers.IsAnyRunning)
             return result;
 
-        var isContextOfHandler = FindWatch(eventData) is { HasHandler: true };
+        var isContextOfHandler = FindGuarded(eventData) is { HasHandler: true };
         if (!isContextOfHandler && context.ChangeTracker.HasChanges())
             FencedHandlers.ThrowIfOutsideFencedTransaction(context, context.Database.CurrentTransaction?.GetDbTransaction());
         return result;
@@ -109,12 +109,12 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     private static void PerformGuardSteps(DbContext context, ContextState state, DbCommand command, CommandFacts facts)
     {
         var joined = FencedHandlers.FindJoined(context, command.Transaction);
-        var watch = state.Watch ?? joined;
+        var guarded = state.Guarded ?? joined;
         var isOutsideFencedTransaction = joined is null && FencedHandlers.FindInOtherContext(context) is not null;
-        var steps = CommandRules.Decide(facts with { IsGuarded = watch is not null, IsOutsideFencedTransaction = isOutsideFencedTransaction });
+        var steps = CommandRules.Decide(facts with { IsGuarded = guarded is not null, IsOutsideFencedTransaction = isOutsideFencedTransaction });
         if (steps.HasFlag(FenceSteps.CheckGuard))
         {
-            watch!.ThrowIfFailed();
+            guarded!.ThrowIfFailed();
             joined?.ThrowIfFailed();
         }
 
@@ -123,8 +123,8 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction))
             RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlOutsideTransaction, context.GetType().Name);
         if (steps.HasFlag(FenceSteps.CheckWrite))
-            watch!.Writes.BeforeCommand(facts.Source, command.CommandText);
+            guarded!.Writes.BeforeCommand(facts.Source, command.CommandText);
     }
 
-    private static TransactionWatch? FindWatch(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;
+    private static GuardedTransaction? FindGuarded(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Guarded;
 }

@@ -17,10 +17,10 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// unless it's a <c>TransactionScope</c>. That transaction can safely commit after the lock is released: the guard, which is the check of the fencing token,
 /// has locked the token's row, and this blocks the next lock holder until then.
 /// </summary>
-/// <param name="watch">Tracks the leases, writes and failures of the transaction.</param>
+/// <param name="guarded">Tracks the leases, writes and failures of the transaction.</param>
 /// <param name="ownedTransaction">The transaction, if the library began it for the handler.</param>
 /// <param name="outer">The library's wrapper around the context's outermost transaction, or null in a <c>TransactionScope</c>.</param>
-internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? ownedTransaction, OuterTransaction? outer)
+internal sealed class HandlerTransaction(GuardedTransaction guarded, IDbContextTransaction? ownedTransaction, OuterTransaction? outer)
     : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
     // In a joined transaction, this savepoint lets a failed handler be rolled back. In a new one, releasing it proves that the transaction is still open.
@@ -42,16 +42,16 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     /// <summary>Gets whether the handler runs in a transaction or <c>TransactionScope</c> that the application has started.</summary>
     public bool IsJoined => ownedTransaction is null;
 
-    private DbContext Context => watch.Context;
+    private DbContext Context => guarded.Context;
 
     private string ContextName => Context.GetType().Name;
 
-    private bool IsVerifiedBySavepoint => ownedTransaction is not null && watch.Tables.Provider.ReleasesSavepoints;
+    private bool IsVerifiedBySavepoint => ownedTransaction is not null && guarded.Tables.Provider.ReleasesSavepoints;
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
-        watch.ThrowIfFailed();
-        watch.Writes.OnHandlerStarting(isLibraryManagedTransaction: ownedTransaction is not null);
+        guarded.ThrowIfFailed();
+        guarded.Writes.OnHandlerStarting(isLibraryManagedTransaction: ownedTransaction is not null);
         if (IsVerifiedBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
         if (!IsJoined)
@@ -64,8 +64,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
         // Save pending changes first. Otherwise, the fencing token check (GuardAsync) would save them after the savepoint, where a failure of the handler
         // would undo them.
-        if (!watch.Leases.IsEmpty)
-            await ContextGuard.SavePendingChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
+        if (!guarded.Leases.IsEmpty)
+            await ContextGuard.SavePendingChangesAsync(guarded, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
         _joinedTransaction = outer.Inner;
     }
@@ -75,7 +75,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         ArgumentNullException.ThrowIfNull(lease);
         if (IsJoined)
             ContextState.GetOrCreate(Context).Fence?.BeforeGuardInJoinedTransaction();
-        return ContextGuard.RunAsync(watch, lease, cancellationToken);
+        return ContextGuard.RunAsync(guarded, lease, cancellationToken);
     }
 
     public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunAndRecordFailureAsync(async () =>
@@ -92,8 +92,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (_unknownOutcome is null)
             await WriteRecordAsync(answer, cancellationToken).ConfigureAwait(false);
 
-        var responseStore = watch.Tables.CreateResponseStore(watch.Connection);
-        await responseStore.KeepAsync(watch.DriverTransaction!, answer, cancellationToken).ConfigureAwait(false);
+        var responseStore = guarded.Tables.CreateResponseStore(guarded.Connection);
+        await responseStore.KeepAsync(guarded.DriverTransaction!, answer, cancellationToken).ConfigureAwait(false);
         _unknownOutcome = null;
     });
 
@@ -102,16 +102,16 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         ThrowIfUnfinished();
 
         // Find the changes that the handler never saved. Changes whose save failed or was rolled back are excluded.
-        var unsaved = TrackedEntities.GetUnsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
+        var unsaved = TrackedEntities.GetUnsaved(Context).FindAll(entry => !guarded.Saves.Abandoned.Contains(entry.Entity));
         await VerifyStillOpenAsync().ConfigureAwait(false);
         if (_unknownOutcome is not null)
-            await PendingResponseRecord.ClearAsync(watch, _unknownOutcome).ConfigureAwait(false);
+            await PendingResponseRecord.ClearAsync(guarded, _unknownOutcome).ConfigureAwait(false);
 
         // The transaction rejects a commit while it has a handler.
-        watch.HasHandler = false;
+        guarded.HasHandler = false;
         await CommitOrReleaseSavepointAsync().ConfigureAwait(false);
         HasCommitted = true;
-        watch.History.LeftUnsaved.Add(unsaved, areDiscarded: watch.Saves.HasUndoneWrites);
+        guarded.History.LeftUnsaved.Add(unsaved, areDiscarded: guarded.Saves.HasUndoneWrites);
     });
 
     /// <summary>
@@ -120,12 +120,12 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     /// </summary>
     public async Task EndAsync()
     {
-        watch.HasHandler = false;
-        watch.Savepoints.Clear();
+        guarded.HasHandler = false;
+        guarded.Savepoints.Clear();
         if (ownedTransaction is not null)
             await DisposeTransactionAsync(ownedTransaction).ConfigureAwait(false);
         else if (HasCommitted)
-            watch.Leases.MarkReleased(Savepoint);
+            guarded.Leases.MarkReleased(Savepoint);
         else
             await RollBackJoinedAsync().ConfigureAwait(false);
     }
@@ -147,7 +147,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     /// <summary>Determines whether the connection has closed with an error that the driver doesn't classify as transient.</summary>
     private bool IsUnclassifiedDisconnect(DbException failure) =>
-        failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open;
+        failure is { IsTransient: false, SqlState: not FailedTransaction } && guarded.Connection.State != ConnectionState.Open;
 
     private async Task DisposeTransactionAsync(IDbContextTransaction transaction)
     {
@@ -160,7 +160,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             // The rollback has failed, and EF Core still has the transaction. The database server rolls it back when the connection closes.
             await Context.Database.UseTransactionAsync(transaction: null).ConfigureAwait(false);
             await Context.Database.CloseConnectionAsync().ConfigureAwait(false);
-            await watch.Connection.CloseAsync().ConfigureAwait(false);
+            await guarded.Connection.CloseAsync().ConfigureAwait(false);
         }
     }
 
@@ -168,33 +168,33 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     {
         // Update the tracked state, because the rollback undoes the handler's token checks and saves. Both return values can be ignored: those checks aren't
         // repeated, and the changes from before the handler were saved before the savepoint.
-        watch.Leases.RemoveAfter(Savepoint);
-        watch.Saves.RollBackTo(Savepoint);
+        guarded.Leases.RemoveAfter(Savepoint);
+        guarded.Saves.RollBackTo(Savepoint);
         try
         {
-            watch.Scope?.Rollback();
+            guarded.Scope?.Rollback();
 
             // Roll back to the savepoint, because the application might still commit its transaction through the driver. Don't do so after a failure such as
             // a rejected token or a database error, because on PostgreSQL, the rollback would make the failed transaction usable again.
-            var mayRollBack = watch.Failure is null or InvalidOperationException;
+            var mayRollBack = guarded.Failure is null or InvalidOperationException;
             if (_joinedTransaction is not null && mayRollBack)
                 await _joinedTransaction.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            watch.SetFailure(failure);
+            guarded.SetFailure(failure);
         }
     }
 
     private void ThrowIfUnfinished()
     {
-        if (watch.Savepoints.Count > 0)
+        if (guarded.Savepoints.Count > 0)
         {
             throw new InvalidOperationException(
                 $"A fenced handler has returned without ending a transaction that it began on {ContextName}. Commit it, or dispose it.");
         }
 
-        if (!watch.Saves.HasUndoneWrites && watch.History.Lost.FindChange() is { } lost)
+        if (!guarded.Saves.HasUndoneWrites && guarded.History.Lost.FindChange() is { } lost)
             throw new InvalidOperationException($"A fenced handler has returned with a change that {ContextName} cannot save. {lost}");
     }
 
@@ -207,7 +207,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
                 + "Remove that transaction, or begin it inside the handler.");
         }
 
-        return PendingResponseRecord.WriteAsync(watch, response, cancellationToken);
+        return PendingResponseRecord.WriteAsync(guarded, response, cancellationToken);
     }
 
     // Verifies that the transaction is still open. A command that bypassed EF Core might have completed it, and the commit would report no error.
@@ -220,8 +220,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         _isVerified = true;
         if (!IsVerifiedBySavepoint)
         {
-            if (watch.Tables.Provider.TransactionProbe is not null)
-                await watch.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
+            if (guarded.Tables.Provider.TransactionProbe is not null)
+                await guarded.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
             return;
         }
 
@@ -229,38 +229,38 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             await ReleaseSavepointAsync().ConfigureAwait(false);
         }
-        catch (DbException failure) when (!failure.IsTransient && watch.Connection.State == ConnectionState.Open)
+        catch (DbException failure) when (!failure.IsTransient && guarded.Connection.State == ConnectionState.Open)
         {
-            throw watch.CreateEndedEarlyException(failure);
+            throw guarded.CreateEndedEarlyException(failure);
         }
     }
 
     // Prefer the driver's methods, because Npgsql sends its savepoint with the next command. MySql.Data has no such methods, so it needs SQL.
-    private Task SetSavepointAsync(CancellationToken cancellationToken) => watch.DriverTransaction!.SupportsSavepoints
-        ? watch.DriverTransaction.SaveAsync(Savepoint, cancellationToken)
-        : new SqlSession(watch.Connection, watch.DriverTransaction).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
+    private Task SetSavepointAsync(CancellationToken cancellationToken) => guarded.DriverTransaction!.SupportsSavepoints
+        ? guarded.DriverTransaction.SaveAsync(Savepoint, cancellationToken)
+        : new SqlSession(guarded.Connection, guarded.DriverTransaction).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
 
-    private Task ReleaseSavepointAsync() => watch.DriverTransaction!.SupportsSavepoints
-        ? watch.DriverTransaction.ReleaseAsync(Savepoint, CancellationToken.None)
-        : new SqlSession(watch.Connection, watch.DriverTransaction).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
+    private Task ReleaseSavepointAsync() => guarded.DriverTransaction!.SupportsSavepoints
+        ? guarded.DriverTransaction.ReleaseAsync(Savepoint, CancellationToken.None)
+        : new SqlSession(guarded.Connection, guarded.DriverTransaction).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
 
     /// <summary>Runs the action unless the transaction has failed. If the action throws, that failure is also rethrown on every later use.</summary>
     private async Task RunAndRecordFailureAsync(Func<Task> action)
     {
-        watch.ThrowIfFailed();
+        guarded.ThrowIfFailed();
         try
         {
             await action().ConfigureAwait(false);
         }
         catch (DbException failure) when (failure.SqlState == FailedTransaction)
         {
-            var rolledBack = watch.CreateEndedEarlyException(failure);
-            watch.ReplaceFailure(rolledBack);
+            var rolledBack = guarded.CreateEndedEarlyException(failure);
+            guarded.ReplaceFailure(rolledBack);
             throw rolledBack;
         }
         catch (Exception failure)
         {
-            watch.ReplaceFailure(failure);
+            guarded.ReplaceFailure(failure);
             throw;
         }
     }

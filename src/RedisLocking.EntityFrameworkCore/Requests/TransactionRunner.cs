@@ -27,7 +27,7 @@ internal static class TransactionRunner
     {
         var state = ContextSetUp.Require(context);
         var tables = LockingTables.Get(context);
-        if (state.Watch is { HasHandler: true })
+        if (state.Guarded is { HasHandler: true })
         {
             throw new InvalidOperationException(
                 $"Two fenced handlers use one {context.GetType().Name} at the same time. Give each a separate scope, and register the context as scoped.");
@@ -38,24 +38,23 @@ internal static class TransactionRunner
         if (state.Transaction is null && Transaction.Current is null)
             ownedTransaction = await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false);
 
-        // The watch tracks the leases, writes and failures of the transaction.
-        var watch = state.GetOrStartWatch();
-        var transaction = new HandlerTransaction(watch, ownedTransaction, state.Outer);
-        watch.HasHandler = true;
-        watch.Saves.HasUndoneWrites = false;
-        watch.IdleLimit = idleLimit ?? watch.IdleLimit;
+        var guarded = state.GetOrCreateGuarded();
+        var transaction = new HandlerTransaction(guarded, ownedTransaction, state.Outer);
+        guarded.HasHandler = true;
+        guarded.Saves.HasUndoneWrites = false;
+        guarded.IdleLimit = idleLimit ?? guarded.IdleLimit;
 
         // Other code finds the transaction's state through the requests of the current async flow. An application can call IFencedWork directly, outside
         // of any request, so always create one here.
-        var request = new RunningRequest(context.GetType().Name) { DatabaseState = watch };
+        var request = new RunningRequest(context.GetType().Name) { DatabaseState = guarded };
         try
         {
             var result = await request.RunAsync(RunWorkAsync).ConfigureAwait(false);
-            if (!transaction.HasCommitted && watch.Writes.HasWritten)
+            if (!transaction.HasCommitted && guarded.Writes.HasWritten)
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
-        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && DriverExceptions.Find(failure) is { } cause)
+        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(guarded) is { } lease && DriverExceptions.Find(failure) is { } cause)
         {
             // The commit wasn't sent, so the caller can safely retry the request.
             throw new LockUnavailableException(
@@ -67,9 +66,9 @@ internal static class TransactionRunner
             request.DatabaseState = null;
             await transaction.EndAsync().ConfigureAwait(false);
             if (!transaction.HasCommitted)
-                await RestoreEntitiesAsync(watch.History, entitiesToKeep: trackedBefore).ConfigureAwait(false);
-            else if (watch.Saves.HasUndoneWrites)
-                await RestoreEntitiesAsync(watch.History, entitiesToKeep: null).ConfigureAwait(false);
+                await RestoreEntitiesAsync(guarded.History, entitiesToKeep: trackedBefore).ConfigureAwait(false);
+            else if (guarded.Saves.HasUndoneWrites)
+                await RestoreEntitiesAsync(guarded.History, entitiesToKeep: null).ConfigureAwait(false);
         }
 
         async Task<TResult> RunWorkAsync()
@@ -81,8 +80,8 @@ internal static class TransactionRunner
     }
 
     // HasHandler is cleared just before the commit is sent.
-    private static ILockLease? FindLeaseIfDisconnectedBeforeCommit(TransactionWatch watch) =>
-        watch.HasHandler && watch.IsDisconnected ? watch.Leases.First : null;
+    private static ILockLease? FindLeaseIfDisconnectedBeforeCommit(GuardedTransaction guarded) =>
+        guarded.HasHandler && guarded.IsDisconnected ? guarded.Leases.First : null;
 
     // A retrying execution strategy can safely retry this call, because the handler hasn't run yet.
     private static async Task<IDbContextTransaction> BeginAsync(DbContext context, LockingTables tables, CancellationToken cancellationToken)

@@ -16,10 +16,10 @@ internal static class PendingResponseRecord
     /// <summary>Writes the response to the record.</summary>
     /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
     /// <exception cref="InvalidOperationException">The record doesn't exist in the transaction's database.</exception>
-    public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep response, CancellationToken cancellationToken)
+    public static async Task WriteAsync(GuardedTransaction guarded, AnswerToKeep response, CancellationToken cancellationToken)
     {
         const string Statements = $"UPDATE {{table}} SET answer = @response WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
-        var row = await SendAsync(watch, Statements, response, cancellationToken).ConfigureAwait(false);
+        var row = await SendAsync(guarded, Statements, response, cancellationToken).ConfigureAwait(false);
         var storedToken = (long?)row?[0];
         if (storedToken > response.Token.Value)
         {
@@ -29,7 +29,7 @@ internal static class PendingResponseRecord
 
         if (storedToken != response.Token.Value)
         {
-            var name = watch.Context.GetType().Name;
+            var name = guarded.Context.GetType().Name;
             throw new InvalidOperationException(
                 $"Cannot store the response because this request's {name} uses a different database or different tables than a {name} in a new scope, "
                 + "which is used to look up the responses for duplicate requests. Select the database and tables from a source that any scope can "
@@ -38,13 +38,13 @@ internal static class PendingResponseRecord
     }
 
     /// <summary>Removes the response from the record, unless the handler has stored a different one.</summary>
-    public static Task ClearAsync(TransactionWatch watch, AnswerToKeep response) =>
-        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {MatchesRequest} AND answer = @response", response, CancellationToken.None);
+    public static Task ClearAsync(GuardedTransaction guarded, AnswerToKeep response) =>
+        SendAsync(guarded, $"UPDATE {{table}} SET answer = NULL WHERE {MatchesRequest} AND answer = @response", response, CancellationToken.None);
 
-    private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep response, CancellationToken cancellationToken)
+    private static Task<object[]?> SendAsync(GuardedTransaction guarded, string statements, AnswerToKeep response, CancellationToken cancellationToken)
     {
-        var table = watch.Tables.ResponseTable;
-        var session = new SqlSession(watch.Connection, watch.DriverTransaction) { CommandTimeout = watch.Context.Database.GetCommandTimeout() };
+        var table = guarded.Tables.ResponseTable;
+        var session = new SqlSession(guarded.Connection, guarded.DriverTransaction) { CommandTimeout = guarded.Context.Database.GetCommandTimeout() };
         SqlValue[] values = [new("@name", table.GetKey(response.Name)), new("@token", response.Token.Value), new("@response", response.Answer.ToArray())];
         return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
     }

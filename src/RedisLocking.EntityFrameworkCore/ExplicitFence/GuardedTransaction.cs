@@ -19,7 +19,7 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// After a failure, EF Core would discard the transaction, open a new connection, and autocommit each statement. The first failure is therefore rethrown on
 /// every use until the owner of the transaction ends it.
 /// </remarks>
-internal sealed class TransactionWatch
+internal sealed class GuardedTransaction
 {
     private readonly IRelationalConnection _contextConnection;
     private readonly IDbContextTransaction? _contextTransaction;
@@ -29,8 +29,8 @@ internal sealed class TransactionWatch
     private bool _hasSeenError;
     private bool _hasEnded;
 
-    /// <summary>Initializes a watch for the context's current transaction or <c>TransactionScope</c>.</summary>
-    public TransactionWatch(IRelationalConnection contextConnection, TrackingHistory history)
+    /// <summary>Initializes an instance for the context's current transaction or <c>TransactionScope</c>.</summary>
+    public GuardedTransaction(IRelationalConnection contextConnection, TrackingHistory history)
     {
         _contextConnection = contextConnection;
         _contextTransaction = contextConnection.CurrentTransaction;
@@ -78,7 +78,7 @@ internal sealed class TransactionWatch
     /// <summary>Gets the leases whose guards have succeeded in the transaction.</summary>
     public GuardedLeases Leases { get; } = new();
 
-    /// <summary>Gets or sets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end the watch.</summary>
+    /// <summary>Gets or sets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end it.</summary>
     public bool HasHandler { get; set; }
 
     public Exception? Failure => _failure?.SourceException;
@@ -101,10 +101,10 @@ internal sealed class TransactionWatch
     private bool IsCurrent => _contextTransaction is null ? IsInScope() : _contextConnection.CurrentTransaction == _contextTransaction;
 
     // EF Core clears its current transaction both when the connection is lost and when the owner completes the transaction. After a lost connection,
-    // the watch therefore remains active until the owner calls End, or until the context is disposed or returned to its pool.
+    // this object therefore remains active until the owner calls End, or until the context is disposed or returned to its pool.
     private bool IsTransactionCompleted => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
 
-    /// <summary>Stops the watch if its transaction has completed, and returns whether the watch is stopped.</summary>
+    /// <summary>Stops monitoring the transaction if it has completed, and returns whether the monitoring has stopped.</summary>
     public bool EndIfTransactionCompleted()
     {
         if (!_hasEnded && IsTransactionCompleted)
@@ -112,7 +112,7 @@ internal sealed class TransactionWatch
         return _hasEnded;
     }
 
-    public bool IsWatching(IDbContextTransaction transaction) => transaction == _contextTransaction;
+    public bool Represents(IDbContextTransaction transaction) => transaction == _contextTransaction;
 
     /// <summary>Determines whether another context is assumed to use the same database, because it has the same type or connection string.</summary>
     public bool IsInDatabaseOf(DbContext other) =>
