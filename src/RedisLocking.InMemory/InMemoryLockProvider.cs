@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Acquisition;
 using RedisLocking.Administration;
-using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Development;
@@ -9,6 +8,7 @@ using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Requests.Providers;
 using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Elections;

@@ -1,5 +1,5 @@
 using Microsoft.CodeAnalysis;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.Analyzers.Endpoints;
 

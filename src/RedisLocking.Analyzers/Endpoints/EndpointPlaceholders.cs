@@ -1,5 +1,5 @@
 using RedisLocking.Analyzers.Templates;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Endpoints;

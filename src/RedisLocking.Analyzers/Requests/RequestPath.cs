@@ -1,7 +1,7 @@
 using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Projects;
 using RedisLocking.Analyzers.Templates;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.Analyzers.Requests;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 using RedisLocking.Templates;
 
 namespace RedisLocking.Analyzers.Templates;

@@ -13,9 +13,9 @@ using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Logging;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.SetUp;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.DependencyInjection;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
-using RedisLocking.Core.Attributes.Providers;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Providers;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 

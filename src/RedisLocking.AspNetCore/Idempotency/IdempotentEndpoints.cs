@@ -6,8 +6,8 @@ using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 

@@ -2,8 +2,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Logging;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 

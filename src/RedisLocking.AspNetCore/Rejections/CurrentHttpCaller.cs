@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.AspNetCore.Rejections;
 

@@ -5,9 +5,9 @@ using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Requests;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Logging;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 

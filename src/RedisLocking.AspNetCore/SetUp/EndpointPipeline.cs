@@ -8,8 +8,8 @@ using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 

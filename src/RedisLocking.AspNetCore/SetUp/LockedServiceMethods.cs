@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.Core.Attributes.Providers;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Providers;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 

@@ -1,7 +1,7 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Frameworks;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 

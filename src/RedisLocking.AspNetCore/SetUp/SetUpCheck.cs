@@ -7,8 +7,8 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.Core.Attributes.SetUp;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.SetUp;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.AspNetCore.SetUp;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
 

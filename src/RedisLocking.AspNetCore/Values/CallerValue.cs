@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

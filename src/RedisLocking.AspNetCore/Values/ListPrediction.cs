@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

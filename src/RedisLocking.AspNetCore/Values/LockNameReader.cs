@@ -2,8 +2,8 @@ using System.Runtime.ExceptionServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
-using RedisLocking.Core.Attributes.Policies;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.Values;
 

@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
-using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

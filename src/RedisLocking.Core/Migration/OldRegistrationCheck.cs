@@ -1,9 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Migration.Together;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.Core.Migration;
 

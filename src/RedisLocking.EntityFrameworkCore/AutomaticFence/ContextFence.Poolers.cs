@@ -1,5 +1,5 @@
 using System.Reflection;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;

@@ -1,4 +1,4 @@
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;

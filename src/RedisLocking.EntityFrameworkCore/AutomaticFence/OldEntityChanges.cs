@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 

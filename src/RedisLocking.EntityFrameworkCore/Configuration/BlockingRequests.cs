@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Configuration;
 

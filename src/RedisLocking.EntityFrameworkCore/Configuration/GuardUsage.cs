@@ -1,5 +1,5 @@
 using System.Reflection;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.EntityFrameworkCore.Configuration;
 

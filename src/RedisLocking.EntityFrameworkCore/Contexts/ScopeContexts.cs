@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Leases;
 

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Core.Attributes.SetUp;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.SetUp;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Requests;
 using RedisLocking.EntityFrameworkCore.Responses;

@@ -2,7 +2,7 @@ using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.EntityFrameworkCore.Reloading;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Hosting;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.Lifetimes;
 

@@ -1,4 +1,4 @@
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.SetUp;
 using RedisLocking.Lifetimes;
 
 namespace RedisLocking.Retries;

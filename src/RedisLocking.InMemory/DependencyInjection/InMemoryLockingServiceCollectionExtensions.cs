@@ -2,8 +2,8 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking;
-using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Locks.Development;
+using RedisLocking.Core.Requests.Providers;
 using RedisLocking.Core.Text;
 using RedisLocking.DependencyInjection;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using RedisLocking.Core.Attributes.SetUp;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.SetUp;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// Defines the log messages that the behaviors use in addition to <see cref="Core.Attributes.Messages.MessageLog"/>, in the
+/// Defines the log messages that the behaviors use in addition to <see cref="Core.Requests.Messages.MessageLog"/>, in the
 /// <c>RedisLocking.MediatR</c> category. Event IDs must not change, because alerts can depend on them.
 /// </summary>
 internal static partial class RequestLog

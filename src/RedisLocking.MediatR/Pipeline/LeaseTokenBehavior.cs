@@ -1,6 +1,6 @@
 using MediatR;
-using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.Pipeline;
 

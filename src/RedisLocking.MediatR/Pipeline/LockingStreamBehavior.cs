@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 using RedisLocking.Diagnostics;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;

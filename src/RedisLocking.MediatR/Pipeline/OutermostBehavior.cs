@@ -1,7 +1,7 @@
 using MediatR;
 using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.Pipeline;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.Pipeline;
 

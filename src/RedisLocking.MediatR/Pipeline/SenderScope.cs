@@ -1,5 +1,5 @@
-using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.Pipeline;
 

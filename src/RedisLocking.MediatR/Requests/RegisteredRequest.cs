@@ -1,7 +1,7 @@
 using MediatR;
 using MediatR.Pipeline;
-using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.Requests;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
-using RedisLocking.Core.Attributes.Providers;
-using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Requests.Providers;
+using RedisLocking.Core.Requests.SetUp;
 using RedisLocking.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;

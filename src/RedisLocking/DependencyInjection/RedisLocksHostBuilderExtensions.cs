@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using RedisLocking;
-using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Requests.Providers;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Configuration;
-using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Requests.Providers;
 using RedisLocking.DependencyInjection;
 
 namespace Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using NSubstitute;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Abstractions.Tests.Policies;

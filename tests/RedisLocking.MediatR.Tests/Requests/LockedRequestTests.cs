@@ -1,5 +1,5 @@
 using MediatR;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 

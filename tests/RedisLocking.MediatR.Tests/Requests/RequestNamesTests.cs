@@ -1,6 +1,6 @@
 using System.Globalization;
 using MediatR;
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 

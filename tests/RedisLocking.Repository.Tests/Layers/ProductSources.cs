@@ -27,7 +27,7 @@ internal static class ProductSources
         [
             .. RepositoryFiles.Find($"{AbstractionsFolder}Names", "*.cs"),
             .. RepositoryFiles.Find($"{AbstractionsFolder}Templates", "*.cs"),
-            .. RepositoryFiles.Find("src/RedisLocking.Core/Attributes/Policies", "Placeholder*.cs"),
+            .. RepositoryFiles.Find("src/RedisLocking.Core/Requests/Policies", "Placeholder*.cs"),
             $"{AbstractionsFolder}Policies/AttributePlaces.cs",
             "src/RedisLocking.Core/Text/Spelling.cs",
         ];

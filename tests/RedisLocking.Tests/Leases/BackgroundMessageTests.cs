@@ -1,4 +1,4 @@
-using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Requests.Messages;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;

@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;

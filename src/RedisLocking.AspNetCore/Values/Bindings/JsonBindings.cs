@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

@@ -1,4 +1,0 @@
-namespace RedisLocking.Core.Attributes.Providers;
-
-/// <summary>A marker service that indicates that the application's database records fencing tokens.</summary>
-internal sealed class FencedDatabase;

@@ -1,0 +1,222 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
+using RedisLocking.Core.Requests.Transactions;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+/// <summary>
+/// Contains the lock settings of a message type, such as a MediatR request. They're read once, and validated as far as possible without a message instance.
+/// </summary>
+/// <remarks>
+/// A wrapper is a message that contains another message, in the property that <see cref="LockedAttribute.Inner"/> specifies. It uses the locks of that inner
+/// message. A fenced message has the <c>[Fenced]</c> attribute, and runs in a database transaction that checks its fencing token.
+/// </remarks>
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
+internal sealed record LockedMessage
+{
+    // The property paths of each template's placeholders. An element is null if the value comes from the HTTP request.
+    private readonly PlaceholderPath?[][] _paths;
+
+    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates, ValueRules rules)
+    {
+        Type = type;
+        Policy = policy;
+        ShareHeld = shareHeld;
+        Fenced = fenced;
+        Templates = templates;
+        Rules = rules;
+        _paths = [.. templates.Select(template => template.Placeholders.Select(CreatePath).ToArray())];
+
+        PlaceholderPath? CreatePath(LockPlaceholder placeholder) =>
+            HttpCaller.ProvidesValue(placeholder) ? null : new PlaceholderPath(type, placeholder, rules);
+    }
+
+    public Type Type { get; private init; }
+
+    public LockPolicy Policy { get; }
+
+    public bool ShareHeld { get; }
+
+    public ValueRules Rules { get; }
+
+    /// <summary>Gets the fencing attribute, or null if the message doesn't have its own transaction.</summary>
+    public IFencedWork? Fenced { get; private init; }
+
+    /// <summary>Gets the property of a wrapper that contains the inner message, or null if the message isn't a wrapper.</summary>
+    public PropertyInfo? Inner { get; private init; }
+
+    /// <summary>Gets a value indicating whether a wrapper acquires these locks on behalf of its inner message.</summary>
+    public bool IsForInner { get; private init; }
+
+    /// <summary>Gets the lock templates. The list is empty for an <see cref="ILockedMessage"/> or a wrapper.</summary>
+    public IReadOnlyList<LockTemplate> Templates { get; }
+
+    /// <summary>Returns the settings, or null if messages of this type have no lock.</summary>
+    /// <param name="type">The type of the message.</param>
+    /// <param name="policies">The application's policies, or null if they can't be read yet. The result is then only suitable for validation.</param>
+    /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
+    public static LockedMessage? Find(Type type, LockPolicies? policies)
+    {
+        var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
+        var computesName = type.IsAssignableTo(typeof(ILockedMessage));
+        if (attribute is null && !computesName)
+        {
+            if (type.IsFenced())
+                throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]");
+            return null;
+        }
+
+        attribute ??= new LockedAttribute();
+        if (attribute.ShowConflictInForm)
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.ShowConflictInForm)} applies only to pages; remove it from [Locked]");
+        if (attribute.Inner is { } inner)
+            return CreateForWrapper(type, attribute, inner);
+
+        ValidateAttribute(type, attribute, computesName);
+        return Create(type, attribute, policies);
+    }
+
+    /// <summary>
+    /// Determines whether the type's <see cref="LockedAttribute.Inner"/> refers to a collection or a scalar value, which can never be a locked
+    /// message.
+    /// </summary>
+    public static bool HasInvalidInner(Type type)
+    {
+        if (type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is not { } inner)
+            return false;
+
+        var declaredType = PlaceholderPath.GetProperty(type, inner, nameof(LockedAttribute.Inner)).PropertyType;
+        var innerType = Nullable.GetUnderlyingType(declaredType) ?? declaredType;
+        if (innerType.HasLock())
+            return false;
+
+        return innerType.IsPrimitive || innerType.IsAssignableTo(typeof(IFormattable)) || innerType.IsAssignableTo(typeof(IEnumerable));
+    }
+
+    /// <summary>Returns a copy of these settings for use by a wrapper. The transaction still belongs to the inner message.</summary>
+    public LockedMessage ForWrapper(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
+
+    /// <summary>Verifies at startup that the values from the HTTP request can be read.</summary>
+    /// <exception cref="LockedMessageException">A value can't be read.</exception>
+    public void ValidateHttpPlaceholders(IServiceProvider services)
+    {
+        var placeholders = Templates.SelectMany(static template => template.Placeholders);
+        foreach (var placeholder in placeholders.Where(HttpCaller.ProvidesValue))
+            _ = GetHttpValueReader(placeholder, services); // Throws if the value can't be read.
+    }
+
+    /// <summary>Returns the names of the locks that the message must acquire.</summary>
+    /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
+    public RequestNames GetNames(object message, IServiceProvider? services = null)
+    {
+        var names = new RequestNames(Rules);
+
+        // A message without templates computes its own lock name.
+        if (_paths.Length == 0)
+            names.Add(((ILockedMessage)message).LockName);
+
+        for (var templateIndex = 0; templateIndex < _paths.Length; templateIndex++)
+        {
+            var template = Templates[templateIndex];
+            var paths = _paths[templateIndex];
+            var values = new PlaceholderValue[paths.Length];
+            for (var index = 0; index < values.Length; index++)
+                values[index] = ReadValue(paths[index], template.Placeholders[index], message, services);
+            names.Add(template, values);
+        }
+
+        return names;
+    }
+
+    private PlaceholderValue ReadValue(PlaceholderPath? path, LockPlaceholder placeholder, object message, IServiceProvider? services)
+    {
+        if (path is not null)
+            return path.Read(message);
+
+        var readFromHttpRequest = GetHttpValueReader(placeholder, services);
+        return PlaceholderValue.FromText(readFromHttpRequest());
+    }
+
+    private Func<string?> GetHttpValueReader(LockPlaceholder placeholder, IServiceProvider? services)
+    {
+        if (services?.GetService(typeof(HttpCaller)) is not HttpCaller caller)
+        {
+            // A test without a host has no HTTP request, so the value is treated as missing.
+            if (services is not null && TestHost.IsTestWithoutHost(services))
+                return static () => null;
+
+            throw new LockedMessageException(
+                Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
+        }
+
+        try
+        {
+            return caller.GetReader(placeholder);
+        }
+        catch (FormatException error)
+        {
+            throw new LockedMessageException(Type, error.Message.TrimEnd('.'), error);
+        }
+    }
+
+    private static void ValidateAttribute(Type type, LockedAttribute attribute, bool computesName)
+    {
+        var hasTemplates = attribute.Templates.Count > 0;
+        if (computesName && hasTemplates)
+        {
+            throw new LockedMessageException(
+                type, $"its lock name is specified both in [Locked] and by its {nameof(ILockedMessage.LockName)} property; remove one of them");
+        }
+
+        if (!computesName && !hasTemplates)
+            throw new LockedMessageException(type, "[Locked] has no template; add one, as in [Locked(\"order:{Id}\")]");
+        if (attribute.Methods is not null)
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} applies only to HTTP endpoints; remove it from [Locked]");
+    }
+
+    private static LockedMessage Create(Type type, LockedAttribute attribute, LockPolicies? policies)
+    {
+        try
+        {
+            var policy = policies?.For(attribute) ?? new LockPolicy();
+            var fenced = GetValidatedFencingAttribute(type, policy);
+            var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
+            var rules = new ValueRules(policy.WhenValueIsMissing, policies is { AcceptAnyValue: true }) { OptionalValues = attribute.OptionalValues };
+            rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
+            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates, rules);
+        }
+        catch (Exception error) when (error is FormatException or ArgumentException)
+        {
+            throw new LockedMessageException(type, error.Message.TrimEnd('.'), error);
+        }
+    }
+
+    private static LockedMessage CreateForWrapper(Type type, LockedAttribute attribute, string inner)
+    {
+        var hasOnlyInner = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0 }
+            and { ShareHeld: false, Methods: null, Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
+        if (!hasOnlyInner || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
+            throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
+
+        var property = PlaceholderPath.GetProperty(type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
+        return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: [], rules: default) { Inner = property };
+    }
+
+    /// <summary>Returns the type's fencing attribute, or null if it has none. Throws if the attribute can't be used with the policy.</summary>
+    private static IFencedWork? GetValidatedFencingAttribute(Type type, LockPolicy policy)
+    {
+        var attributes = type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray();
+        if (attributes.Length == 0)
+            return null;
+        if (attributes.Length > 1)
+            throw new LockedMessageException(type, FencingRules.MultipleDatabasesError);
+        if (!policy.CanGuard())
+            throw new LockedMessageException(type, FencingRules.MultipleHoldersError);
+        if (policy.WhenUnavailable == WhenUnavailable.Proceed)
+            throw new LockedMessageException(type, FencingRules.ProceedPolicyError);
+        return (IFencedWork)attributes[0];
+    }
+}

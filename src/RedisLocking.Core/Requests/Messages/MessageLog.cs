@@ -1,0 +1,37 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+/// <summary>
+/// Defines the log messages for locked messages, which use the category of their pipeline. Event IDs must not change, because alerts can depend on
+/// them.
+/// </summary>
+internal static partial class MessageLog
+{
+    [LoggerMessage(1, LogLevel.Warning,
+        "A call to the lock store failed. Running request {Request} without its lock, as allowed by its policy",
+        EventName = "ProceedsWithoutLock")]
+    public static partial void ProceedingWithoutLock(this ILogger logger, Exception unavailable, string request);
+
+    [LoggerMessage(3, LogLevel.Error,
+        "Request {Request} runs without a lock, because Inner of its [Locked] refers to a collection or a single value. "
+        + "Set Inner to a property that contains one locked request, or replace it with a template",
+        EventName = "WrapsNoMessage")]
+    public static partial void InvalidInnerRequest(this ILogger logger, string request);
+
+    [LoggerMessage(4, LogLevel.Warning,
+        "Request {Request} had no value for {Placeholder}, and succeeded without that lock. Check that the placeholder refers to an existing "
+        + "value. Reject requests that lack it in your validation, or set WhenValueIsMissing = WhenValueIsMissing.Reject in its [Locked]")]
+    public static partial void SucceededWithoutValue(this ILogger logger, string request, string placeholder);
+
+    [LoggerMessage(8, LogLevel.Warning,
+        "The handler of request {Request} is still running, but no longer has its lock. After a behavior stops waiting for a handler, the lock is held "
+        + "for at most one more TTL, and a lock that is shared with an endpoint or your own lease only until that owner releases it. To hold the "
+        + "lock until the handler completes, add that behavior in AddMediatR, call cfg.AddLocking() after it, and lock only the request")]
+    public static partial void HandlerOutlivedLock(this ILogger logger, string request);
+
+    [LoggerMessage(9, LogLevel.Warning,
+        "A behavior of request {Request} returned before it called next, so the handler runs without its lock. Add that behavior in AddMediatR, "
+        + "and call cfg.AddLocking() after it")]
+    public static partial void HandlerStartedAfterRelease(this ILogger logger, string request);
+}

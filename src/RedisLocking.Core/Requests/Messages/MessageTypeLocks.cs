@@ -1,0 +1,116 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Requests.SetUp;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+/// <summary>Manages the locks for messages of one type.</summary>
+/// <param name="settings">The lock settings of the type.</param>
+/// <param name="provider">The lock provider.</param>
+/// <param name="policies">The application's policies, or null to use the defaults.</param>
+/// <param name="logger">The logger of the pipeline.</param>
+/// <param name="loggerFactory">The factory for the logger of the setup checks.</param>
+/// <param name="root">The root service provider, through which HTTP values are read if the sender's scope is unknown.</param>
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
+internal sealed class MessageTypeLocks(
+    LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, ILoggerFactory? loggerFactory, IServiceProvider? root)
+{
+    private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _innerLocks = new();
+    private readonly ConcurrentDictionary<LockPlaceholder, bool> _loggedPlaceholders = new();
+    private bool _isSetupValidated;
+    private bool _hasLoggedLateStart;
+
+    public LockedMessage Settings => settings;
+
+    public ILogger? Logger => logger;
+
+    public MessageAcquirer Acquirer { get; } = new(settings, provider, logger);
+
+    public TimeProvider Time => ProviderFeatures.From(provider).Time;
+
+    public bool IsFenced => settings.Fenced is not null;
+
+    /// <summary>Returns an instance for the type, or null if its messages have no lock.</summary>
+    /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
+    public static MessageTypeLocks? Find(
+        Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, ILoggerFactory? loggerFactory, IServiceProvider? root = null)
+    {
+        var typeSettings = FindSettings(type, policies, loggerFactory);
+        return typeSettings is null ? null : new MessageTypeLocks(typeSettings, locks, policies, logger, loggerFactory, root);
+    }
+
+    /// <summary>
+    /// Creates the object that runs one message. A wrapper, which is a message whose <c>[Locked]</c> attribute sets <c>Inner</c>, uses the locks of the
+    /// message that it contains.
+    /// </summary>
+    public RunningMessage CreateRunningMessage(object message, IServiceProvider? scope, CancellationToken cancellationToken)
+    {
+        if (settings.Inner is null)
+            return new RunningMessage(this, message, scope, cancellationToken);
+
+        if (settings.Inner.GetValue(message) is { } inner)
+        {
+            var innerLocks = _innerLocks.GetOrAdd(inner.GetType(), FindForInner);
+            if (innerLocks is not null)
+                return innerLocks.CreateRunningMessage(inner, scope, cancellationToken);
+        }
+
+        // The inner message is null or has no lock.
+        return new RunningMessage(this, message: null, scope, cancellationToken);
+    }
+
+    public RequestNames GetNames(object message, IServiceProvider? scope) => settings.GetNames(message, scope ?? root);
+
+    /// <summary>Counts a message that succeeded without one of its locks, and logs a warning once for each placeholder.</summary>
+    /// <remarks>If the placeholder is wrong, no message ever acquires that lock.</remarks>
+    public void ReportSkippedLocks(IReadOnlyList<MissingValue> missingValues)
+    {
+        var messageType = settings.Type.FullName!;
+        MessageMetrics.CountSkippedLock(messageType, missingValues[0].Placeholder.Text);
+
+        // Without AcceptAnyValue, the application has explicitly set WhenValueIsMissing to Proceed, so it needs no warning.
+        if (!settings.Rules.AcceptsAnyValue)
+            return;
+
+        foreach (var (placeholder, _) in missingValues)
+        {
+            if (_loggedPlaceholders.TryAdd(placeholder, true))
+                logger?.SucceededWithoutValue(messageType, placeholder.Text);
+        }
+    }
+
+    /// <summary>Logs a warning the first time that a pipeline continues after its locks were released.</summary>
+    public void ReportLateStart()
+    {
+        var wasLogged = Interlocked.Exchange(ref _hasLoggedLateStart, true);
+        if (!wasLogged)
+            logger?.HandlerStartedAfterRelease(settings.Type.FullName!);
+    }
+
+    /// <summary>
+    /// Validates the fencing setup on first use. This is necessary because the startup check covers only MediatR requests, and runs only in a host.
+    /// </summary>
+    public void ValidateFencingSetupOnce(IServiceProvider scope)
+    {
+        if (!_isSetupValidated)
+            settings.Fenced!.CheckSetUp(scope);
+        _isSetupValidated = true;
+    }
+
+    private static LockedMessage? FindSettings(Type type, LockPolicies? policies, ILoggerFactory? loggerFactory)
+    {
+        var typeSettings = LockedMessage.Find(type, policies ?? new LockPolicies());
+        if (typeSettings is not null)
+            NormalizationCheck.WarnIfAffected(typeSettings.Templates, loggerFactory);
+        return typeSettings;
+    }
+
+    private MessageTypeLocks? FindForInner(Type innerType)
+    {
+        var innerSettings = FindSettings(innerType, policies, loggerFactory);
+        return innerSettings is null ? null : new MessageTypeLocks(innerSettings.ForWrapper(settings.Type), provider, policies, logger, loggerFactory, root);
+    }
+}

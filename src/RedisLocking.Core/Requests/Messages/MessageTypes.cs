@@ -1,0 +1,26 @@
+using System.Reflection;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+/// <summary>Provides extension methods that inspect the lock attributes of a message type.</summary>
+internal static class MessageTypes
+{
+    /// <summary>Determines whether messages of this type request a lock, even if the settings are invalid. A fenced message also requires a lock.</summary>
+    public static bool HasLock(this Type type) =>
+        type.IsDefined(typeof(LockedAttribute), inherit: true) || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced();
+
+    /// <summary>
+    /// Determines whether a lock name might need a value from the HTTP request. The result is always true for a type that wraps another message
+    /// (<c>Inner</c> is set), because the templates of that message aren't known until it's sent.
+    /// </summary>
+    public static bool MayNeedHttpRequest(this Type type)
+    {
+        if (type.GetCustomAttribute<LockedAttribute>(inherit: true) is not { } locked)
+            return false;
+        if (locked.Inner is not null)
+            return true;
+        return locked.Templates.Any(static text => LockTemplate.TryParse(text, out var template) && template.Placeholders.Any(HttpCaller.ProvidesValue));
+    }
+
+    public static bool IsFenced(this Type type) => type.IsDefined(typeof(IFencedWork), inherit: true);
+}

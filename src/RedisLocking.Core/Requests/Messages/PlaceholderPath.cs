@@ -1,0 +1,145 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Reflection;
+using RedisLocking.Core.Requests.Policies;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+/// <summary>
+/// Reads the value of a placeholder from a message. For example, <c>{User.Email}</c> reads <c>message.User?.Email</c>. The value is formatted with
+/// the invariant culture. No code is generated, so this class also works with Native AOT.
+/// </summary>
+[RequiresUnreferencedCode(TrimmingWarning)]
+internal sealed class PlaceholderPath
+{
+    public const string TrimmingWarning = "Lock templates read message properties by reflection.";
+
+    private static readonly Type[] DateTypes = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
+    private static readonly Type[] TypesWithCanonicalForm =
+        [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
+
+    private readonly List<MethodInvoker> _getters = [];
+    private readonly bool _isFormattable;
+    private readonly bool _hasCanonicalForm;
+    private readonly string? _format;
+
+    /// <summary>Resolves the path of the placeholder to the property getters of the message type.</summary>
+    /// <exception cref="LockedMessageException">The path doesn't exist, or doesn't refer to a scalar value.</exception>
+    public PlaceholderPath(Type message, LockPlaceholder placeholder, ValueRules rules)
+    {
+        if (placeholder.Source is not null)
+            throw new LockedMessageException(message, DescribeInvalidSource(message, placeholder, rules));
+
+        var type = message;
+        foreach (var name in placeholder.Path.Split('.'))
+        {
+            if (FindProperty(type, name) is not { } property)
+            {
+                var suggestion = rules.Suggest(placeholder, FindCorrection(message, placeholder.Path));
+                throw new LockedMessageException(message, DescribeMissingProperty(type, name, placeholder.Text) + suggestion);
+            }
+
+            _getters.Add(MethodInvoker.Create(property.GetMethod!));
+            type = GetValueType(property);
+        }
+
+        _isFormattable = type.IsAssignableTo(typeof(IFormattable));
+        _hasCanonicalForm = TypesWithCanonicalForm.Contains(type);
+        _format = DateTypes.Contains(type) ? "O" : null;
+        if (!IsSingleValue(type))
+            throw new LockedMessageException(message, DescribeInvalidType(type, placeholder));
+    }
+
+    /// <summary>Gets a readable public property of a message. <paramref name="referencedBy"/> is used only in the error message.</summary>
+    /// <exception cref="LockedMessageException">The message has no such property.</exception>
+    public static PropertyInfo GetProperty(Type message, string name, string referencedBy) =>
+        FindProperty(message, name) ?? throw new LockedMessageException(message, DescribeMissingProperty(message, name, referencedBy));
+
+    /// <summary>Returns the valid path that is spelled like <paramref name="path"/>, or null if the message has none.</summary>
+    public static PlaceholderCorrection? FindCorrection(Type message, string path)
+    {
+        var corrected = PlaceholderCorrection.FindPath(
+            message, path, static type => GetReadableProperties(type).Select(static property => (property.Name, GetValueType(property))), IsSingleValue);
+        return corrected is null ? null : new PlaceholderCorrection(Source: null, corrected);
+    }
+
+    /// <summary>Reads the value from the message. The value is missing if any property on the path is null.</summary>
+    public PlaceholderValue Read(object message)
+    {
+        var value = message;
+        foreach (var getter in _getters)
+        {
+            value = getter.Invoke(value);
+            if (value is null)
+                return default;
+        }
+
+        // Versions before 0.4 put the result of ToString in the lock name. For some types, equal values can produce different results, such as the
+        // decimals 1.0 and 1.00, so the current lock name uses a canonical form.
+        var legacyText = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
+        var canonicalText = _hasCanonicalForm ? ValueText.Format(value) : legacyText;
+        return new PlaceholderValue(canonicalText, legacyText);
+    }
+
+    private static PropertyInfo? FindProperty(Type type, string name) => GetReadableProperties(type).FirstOrDefault(property => property.Name == name);
+
+    private static Type GetValueType(PropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+
+    private static bool IsSingleValue(Type type) => !type.IsByRefLike && ValueText.HasCustomFormat(type);
+
+    private static string DescribeMissingProperty(Type type, string name, string referencedBy) =>
+        $"{referencedBy} refers to '{name}'; {type.Name} has {DescribeProperties(type)}";
+
+    private static string DescribeInvalidType(Type type, LockPlaceholder placeholder)
+    {
+        var example = new PlaceholderCorrection(Source: null, $"{placeholder.Path}.…").Format(placeholder);
+
+        // A property of a collection, such as Count, doesn't identify its elements.
+        var remedy = type.IsAssignableTo(typeof(IEnumerable))
+            ? "to lock each element, remove this template and pass the distinct names to ILockProvider.AllOf in the handler"
+            : $"specify one of its properties, as in {example}. {type.Name} has {DescribeProperties(type)}";
+        return $"{placeholder} is a {type.Name}, which is not a single value; {remedy}";
+    }
+
+    private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder, ValueRules rules)
+    {
+        // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
+        var source = placeholder.Source;
+        var property = GetReadableProperties(message).FirstOrDefault(candidate => candidate.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
+        if (property is not null && PlaceholderSources.Find(source) is null)
+        {
+            return $"{placeholder} has a route constraint or a format, which placeholders don't support"
+                + rules.Suggest(placeholder, FindCorrection(message, property.Name));
+        }
+
+        return $"{placeholder} has the source '{source}'; a placeholder that reads a property of the request must not have a source"
+            + rules.Suggest(placeholder, FindCorrection(message, placeholder.Path))
+            + $". {message.Name} has {DescribeProperties(message)}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
+    }
+
+    private static string DescribeProperties(Type type)
+    {
+        var names = GetReadableProperties(type)
+            .Select(property => property.Name)
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
+        return names.Count == 0 ? "no properties" : $"the properties {string.Join(", ", names)}";
+    }
+
+    // The most derived type comes first, so that a property that hides another one is found. An interface also has the
+    // properties of its base interfaces.
+    private static IEnumerable<PropertyInfo> GetReadableProperties(Type type)
+    {
+        var declaringTypes = type.IsInterface ? type.GetInterfaces().Prepend(type) : GetTypeHierarchy(type);
+        return declaringTypes
+            .SelectMany(declaringType => declaringType.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly))
+            .Where(property => property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0);
+    }
+
+    private static IEnumerable<Type> GetTypeHierarchy(Type? type)
+    {
+        for (; type is not null; type = type.BaseType)
+            yield return type;
+    }
+}

@@ -1,0 +1,75 @@
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.Core.Requests.Messages;
+
+// This part holds the locks for the steps of a pipeline that outlive it. A step is the handler, or a behavior under the lock. It outlives the pipeline if an
+// outer behavior stops waiting for it, as a timeout with WaitAsync does. The sender then continues, and the message ends in the background.
+internal sealed partial class RunningMessage
+{
+    private readonly RunningSteps _steps = new();
+
+    /// <summary>Returns the innermost message of a type in the current async flow, even if it has completed.</summary>
+    public static RunningMessage? FindInnermost<TMessage>() =>
+        FindIncludingEnded(static request => request is RunningMessage && request.MessageType == typeof(TMessage)) as RunningMessage;
+
+    /// <summary>Holds the locks until the result is disposed. If it's too late for that, logs a warning and returns null.</summary>
+    public IDisposable? StartStep()
+    {
+        var step = _steps.TryStart();
+        if (step is null && Lease is not null)
+            _locks.ReportLateStart();
+        return step;
+    }
+
+    protected override ValueTask EndAsync(IDisposable? leaseScope)
+    {
+        _steps.OnPipelineReturned();
+        return _steps.Completion.IsCompleted || Lease is null ? base.EndAsync(leaseScope) : ContinueWithoutSenderAsync(leaseScope);
+    }
+
+    private async ValueTask ContinueWithoutSenderAsync(IDisposable? leaseScope)
+    {
+        HasOutlivedCaller = true;
+
+        // Work that a behavior has moved to the background must not be canceled with the sender, or when the lock is eventually released.
+        _handlerCancellation?.Dispose();
+        if (Transaction is not null)
+            await LeaveTransactionAsync().ConfigureAwait(false);
+
+        var mustAbort = _hasSucceeded && AbortsOnLoss && IsLost;
+        _ = EndAfterStepsAsync(leaseScope);
+        if (mustAbort)
+            throw CreateLostException(cancellation: null);
+    }
+
+    private async Task EndAfterStepsAsync(IDisposable? leaseScope)
+    {
+        var stepsOfOwners = FindOwnersOfSharedLeases().Select(static owner => owner._steps.TryStart()).ToList();
+        try
+        {
+            // The limit keeps a hung handler from blocking its lock forever.
+            var limit = Lease!.Ttl ?? LeaseOptions.DefaultTtl;
+            await _steps.Completion.WaitAsync(limit, _locks.Time, GetSharedLeaseEnded(Lease)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!_steps.Completion.IsCompleted)
+                Logger?.HandlerOutlivedLock(Name);
+        }
+        finally
+        {
+            stepsOfOwners.ForEach(static step => step?.Dispose());
+            await base.EndAsync(leaseScope).ConfigureAwait(false);
+        }
+    }
+
+    private IEnumerable<RunningMessage> FindOwnersOfSharedLeases()
+    {
+        var leases = Lease!.Flatten();
+        return InCurrentFlow().OfType<RunningMessage>().Where(other => other != this && other.Lease?.Flatten().Intersect(leases).Any() is true);
+    }
+
+    // If an endpoint or the application owns a shared lease, it releases the lock without waiting for this message.
+    private static CancellationToken GetSharedLeaseEnded(ILockLease lease)
+    {
+        var hasSharedLease = lease is SharedLease || lease.Parts.Any(static part => part is SharedLease);
+        return hasSharedLease ? lease.Lost : CancellationToken.None;
+    }
+}

@@ -1,0 +1,79 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.SetUp;
+
+namespace RedisLocking.Core.Requests.Providers;
+
+/// <summary>
+/// Fails startup if <c>[Locked]</c> is used where no installed package enforces it. The compiler accepts such code, because the attribute is
+/// available even if the package that enforces it isn't installed.
+/// </summary>
+/// <param name="services">The application's services.</param>
+/// <param name="beforeStart">The attributes to report before any hosted service starts. The sequence is evaluated at that point.</param>
+/// <param name="afterStart">The attributes to report after the host has started, because endpoints don't exist before then.</param>
+internal sealed class UnreadAttributesCheck(
+    IServiceProvider services, IEnumerable<UnenforcedAttributeUsage> beforeStart, IEnumerable<UnenforcedAttributeUsage> afterStart) : StartupCheck
+{
+    public static void AddForEndpoints(IServiceCollection services) =>
+        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: FindOnEndpoints(provider)));
+
+    public static void AddForRequests(IServiceCollection services) =>
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, beforeStart: FindOnRequests(services, provider), afterStart: []));
+
+    public static void AddForServices(IServiceCollection services) => services.AddSingleton<IHostedService>(provider =>
+    {
+        // In a web application, a service method might be an endpoint handler, so the check must wait for the endpoints.
+        var attributes = LockedServices.Find(services, GetEndpointMetadata(provider));
+        var hasRouting = services.Any(static service => service.ServiceType.FullName == "Microsoft.AspNetCore.Routing.EndpointDataSource");
+        return hasRouting
+            ? new UnreadAttributesCheck(provider, beforeStart: [], afterStart: attributes)
+            : new UnreadAttributesCheck(provider, beforeStart: attributes, afterStart: []);
+    });
+
+    public override Task StartedAsync(CancellationToken cancellationToken)
+    {
+        UnenforcedAttributeUsage.ThrowIfUnenforced(services, afterStart);
+        return Task.CompletedTask;
+    }
+
+    protected override void Check() => UnenforcedAttributeUsage.ThrowIfUnenforced(services, beforeStart);
+
+    // Uses reflection, because this package doesn't reference ASP.NET Core.
+    private static IEnumerable<(object Endpoint, object Item)> GetEndpointMetadata(IServiceProvider services)
+    {
+        var endpointsProperty = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
+        var metadataProperty = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
+        if (endpointsProperty is null || metadataProperty is null)
+            yield break;
+
+        var dataSource = services.GetService(endpointsProperty.DeclaringType!);
+        if (dataSource is null)
+            yield break;
+
+        foreach (var endpoint in (IEnumerable<object>)endpointsProperty.GetValue(dataSource)!)
+        {
+            foreach (var item in (IEnumerable<object>)metadataProperty.GetValue(endpoint)!)
+                yield return (endpoint, item);
+        }
+    }
+
+    private static IEnumerable<UnenforcedAttributeUsage> FindOnEndpoints(IServiceProvider services) =>
+        from entry in GetEndpointMetadata(services)
+        where entry.Item is LockedAttribute or IFencedWork
+        let name = entry.Item is IFencedWork ? UnenforcedAttributeUsage.Fenced : UnenforcedAttributeUsage.Locked
+        select UnenforcedAttributeUsage.ForEndpoint(name, entry.Endpoint, FormatRemedy(services, "RedisLocking.AspNetCore"));
+
+    private static IEnumerable<UnenforcedAttributeUsage> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
+        from registration in registrations
+        let handler = registration.ServiceType
+        where handler is { IsConstructedGenericType: true, Namespace: "MediatR" }
+        where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
+        let request = handler.GenericTypeArguments[0]
+        where request.HasLock()
+        select UnenforcedAttributeUsage.ForRequest(request, FormatRemedy(services, "RedisLocking.MediatR"));
+
+    // AddRedisLocks enables each installed adapter, so an application that already calls it needs only the package.
+    private static string FormatRemedy(IServiceProvider services, string package) =>
+        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{UnenforcedAttributeUsage.SetupRemedy} Also add the package {package}.";
+}

@@ -1,0 +1,116 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Transactions;
+
+namespace RedisLocking.Core.Requests.Transactions;
+
+/// <summary>
+/// Tracks the application-managed transactions around the locked requests of one service scope. If a lock were released before such a transaction commits,
+/// the next holder wouldn't see its writes. This service is registered only if locks are to be held until the commit.
+/// </summary>
+internal abstract class ApplicationTransactions(TimeProvider time)
+{
+    private static readonly ConcurrentDictionary<Transaction, DeferredLeaseSet> LeasesByTransaction = new();
+
+    private ImmutableList<DeferredLeaseSet> _tracked = [];
+
+    /// <summary>Gets the transaction of the current <see cref="TransactionScope"/>, or null if there is none or the scope is already completed.</summary>
+    public static Transaction? Ambient
+    {
+        get
+        {
+            try
+            {
+                return Transaction.Current;
+            }
+            catch (InvalidOperationException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Gets the collection to which a completing request transfers its leases, or null if no open transaction is known.</summary>
+    public DeferredLeaseSet? DeferredLeases => GetTracked().LastOrDefault(leases => !leases.IsForSave) ?? DeferredByScope;
+
+    /// <summary>Gets the leases whose release is deferred until the current <see cref="TransactionScope"/> ends, or null if there is no scope.</summary>
+    public static DeferredLeaseSet? DeferredByScope => Ambient is { } ambient ? GetOrCreateForScope(ambient) : null;
+
+    /// <summary>Gets the collections of deferred leases. A request can borrow a lease from them instead of acquiring the same lock again.</summary>
+    public DeferredLeaseSet[] Lenders
+    {
+        get
+        {
+            var scopeLeases = DeferredByScope;
+            var lenders = scopeLeases is null ? GetTracked() : GetTracked().Append(scopeLeases).Distinct();
+            return [.. lenders];
+        }
+    }
+
+    public TimeProvider Time => time;
+
+    /// <summary>Gets a value indicating whether a database context of the scope has an open transaction.</summary>
+    public abstract bool IsAnyOpen { get; }
+
+    public static ApplicationTransactions? From(IServiceProvider? scope) => (ApplicationTransactions?)FindService(scope, typeof(ApplicationTransactions));
+
+    /// <summary>
+    /// Notifies the scope that a request has acquired a lease. Must be called in the request's async flow, before its handler runs. Throws if the
+    /// lease is rejected in an open transaction.
+    /// </summary>
+    public abstract void OnRequestStarted(RunningRequest request);
+
+    /// <summary>Performs the work that accesses the database, after <see cref="OnRequestStarted"/> and before the handler runs.</summary>
+    public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
+
+    /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
+    public void Track(DeferredLeaseSet leases)
+    {
+        // Move the collection to the end, because the most recent one takes precedence, and remove the released collections.
+        ImmutableInterlocked.Update(
+            ref _tracked,
+            static (tracked, added) => tracked.RemoveAll(existing => existing == added || existing.HasEnded).Add(added),
+            leases);
+    }
+
+    /// <summary>
+    /// Releases the leases whose release is deferred until <c>SaveChanges</c>. Call this method when no more changes can be saved, even though the scope
+    /// isn't disposed yet.
+    /// </summary>
+    public Task ReleaseUnsavedAsync()
+    {
+        var waitingForSave = GetTracked().Where(leases => leases.IsForSave);
+        return Task.WhenAll(waitingForSave.Select(leases => leases.ReleaseAsync()));
+    }
+
+    protected static object? FindService(IServiceProvider? scope, Type type)
+    {
+        try
+        {
+            return scope?.GetService(type);
+        }
+        catch (InvalidOperationException)
+        {
+            return null; // The scope is disposed, or it is the root of a container that validates scopes.
+        }
+    }
+
+    private IEnumerable<DeferredLeaseSet> GetTracked() => _tracked.IsEmpty ? [] : _tracked.Where(leases => !leases.HasEnded);
+
+    private static DeferredLeaseSet GetOrCreateForScope(Transaction ambient)
+    {
+        var created = new DeferredLeaseSet();
+        var leases = LeasesByTransaction.GetOrAdd(ambient, created);
+        if (leases == created)
+        {
+            // Don't wait for the release, because the event is raised while the transaction holds an internal lock.
+            ambient.TransactionCompleted += (sender, completed) =>
+            {
+                LeasesByTransaction.TryRemove(ambient, out _);
+                _ = leases.ReleaseAsync();
+            };
+        }
+
+        return leases;
+    }
+}

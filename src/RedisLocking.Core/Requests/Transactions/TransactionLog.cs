@@ -1,0 +1,23 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.Core.Requests.Transactions;
+
+/// <summary>Defines the log events about the transactions of a request. The IDs are stable, because alerts can depend on them.</summary>
+internal static partial class TransactionLog
+{
+    [LoggerMessage(100, LogLevel.Warning,
+        "The lock of {Request} is released while {Transaction} is still open, so the next holder might not see its writes. Acquire the lock "
+        + "outside of the transaction, or call AddFence<TContext>(), which holds the lock until the commit",
+        EventName = "LockEndsBeforeCommit")]
+    public static partial void LockReleasedBeforeCommit(ILogger logger, string request, string transaction);
+
+    [LoggerMessage(108, LogLevel.Error, "A callback that ran after the commit has failed. The request is committed, and the callback is not retried")]
+    public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(120, LogLevel.Warning,
+        "{Request} failed to acquire its lock while {Transaction} still held the lock of a previous request. Unless the lock was merely busy, two "
+        + "transactions have deadlocked. Send such requests in a consistent order, or declare all locks on the enclosing request "
+        + "and set ShareHeld on the nested ones",
+        EventName = "WaitedWithKeptLock")]
+    public static partial void AcquireFailedWhileHoldingPreviousLock(ILogger logger, string request, string transaction);
+}
