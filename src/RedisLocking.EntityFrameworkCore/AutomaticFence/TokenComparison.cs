@@ -4,8 +4,8 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
 /// <summary>
-/// Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row that stores the most recently
-/// recorded token of a lock. A lease is superseded if that row has a newer token.
+/// Checks the fencing tokens for <c>AddFence</c>, by comparing them with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row
+/// that stores the most recently recorded token of a lock. A lease is superseded if that row has a newer token.
 /// </summary>
 /// <remarks>
 /// The row determines the outcome, so a lost lease can still write until a newer holder records its token or locks the row:

@@ -1,6 +1,6 @@
--- Takes a single free mutex, which is the most common call, with as few commands as possible. It stands before acquire.lua, which
--- handles all other cases: several locks or tokens, ids that end with their token ('/', 47), counters that are missing or
--- ':expiring' ('g', 103), sessions, other kinds of locks, and errors.
+-- Acquires a single free mutex with SET NX PX. This is the most common call, so it uses as few commands as possible. It precedes
+-- acquire.lua, which handles all other cases: multiple locks or tokens, IDs that end with their token ('/', 47), counters that are
+-- missing or ':expiring' ('g', 103), sessions, other kinds of locks, and errors.
 --
 -- Lua creates the functions of the following files only if the script gets there.
 --

@@ -1,5 +1,5 @@
--- Takes up to 64 free locks, each for its own lease. If one of them is held or contains other data, the others are not affected.
--- The lock of an orphan is free. This is only checked if the key has a value.
+-- Acquires up to 64 free locks with SET NX PX, each for its own lease. If one of them is held or contains other data, the others are
+-- not affected. The lock of an orphan is free. This is only checked if the key has a value.
 --
 -- A lease that is detached from the beginning has its token in its id. The caller passes the id up to that point.
 --
