@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Core.Requests.Transactions;
 
