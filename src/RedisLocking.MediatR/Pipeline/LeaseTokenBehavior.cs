@@ -30,6 +30,7 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
         if (step is null)
             return await next(cancellationToken).ConfigureAwait(false);
 
+        locked.PassedCancellationToken = cancellationToken;
         var handlerToken = locked.HandlerCancellationToken;
         using var linkedSource = cancellationToken == handlerToken ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handlerToken);
         var token = linkedSource?.Token ?? cancellationToken;

@@ -16,7 +16,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private readonly Script _script = new();
-    private readonly TaskCompletionSource _slowCall = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _slowCall = new();
     private TestApp _app = null!;
     private CancellationToken _handlerToken;
 
@@ -47,6 +47,42 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         await Should.ThrowAsync<LockConflictException>(SendAsync(new Slow("a")));
         await CompleteHandlerAsync("a");
         _log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Lock_is_free_after_Send_if_the_handler_stops_when_it_is_canceled()
+    {
+        Start();
+        using var sender = new CancellationTokenSource();
+        _script.Behave = next =>
+        {
+            // Callbacks run in reverse order, so the behavior returns before the handler stops.
+            var call = next();
+            _handlerToken.Register(_slowCall.SetCanceled);
+            return call.WaitAsync(_handlerToken);
+        };
+        var send = _app.Sender.Send(new Slow("a"), sender.Token);
+
+        await sender.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(send);
+        await _app.ShouldBeFreeAsync("a");
+    }
+
+    [Fact]
+    public async Task Lock_is_held_for_a_handler_that_ignores_its_cancellation()
+    {
+        Start();
+        using var sender = new CancellationTokenSource();
+        _script.Behave = async next =>
+        {
+            await _script.RunInBackgroundAsync(next);
+            await sender.CancelAsync();
+        };
+
+        await _app.Sender.Send(new Slow("a"), sender.Token).WithTestTimeout();
+
+        await CompleteHandlerAsync("a");
     }
 
     [Fact]

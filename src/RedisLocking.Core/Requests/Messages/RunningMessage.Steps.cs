@@ -6,7 +6,13 @@ namespace RedisLocking.Core.Requests.Messages;
 // outer behavior stops waiting for it, as a timeout with WaitAsync does. The sender then continues, and the message ends in the background.
 internal sealed partial class RunningMessage
 {
+    // How long the sender waits for a canceled handler to stop. This is real time, because an injected clock might be frozen.
+    private static readonly TimeSpan CancellationGracePeriod = TimeSpan.FromMilliseconds(100);
+
     private readonly RunningSteps _steps = new();
+
+    /// <summary>Gets or sets the cancellation token that the behaviors have passed to the handler.</summary>
+    public CancellationToken PassedCancellationToken { get; set; }
 
     /// <summary>Returns the innermost message of a type in the current async flow, even if it has completed.</summary>
     public static RunningMessage? FindInnermost<TMessage>() =>
@@ -21,10 +27,18 @@ internal sealed partial class RunningMessage
         return step;
     }
 
-    protected override ValueTask EndAsync(IDisposable? leaseScope)
+    protected override async ValueTask EndAsync(IDisposable? leaseScope)
     {
         _steps.OnPipelineReturned();
-        return _steps.Completion.IsCompleted || Lease is null ? base.EndAsync(leaseScope) : ContinueWithoutSenderAsync(leaseScope);
+
+        // A behavior that cancels the handler can return just before the handler stops. An immediate retry must not conflict with that handler.
+        if (PassedCancellationToken.IsCancellationRequested)
+            await _steps.Completion.WaitAsync(CancellationGracePeriod, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        if (_steps.Completion.IsCompleted || Lease is null)
+            await base.EndAsync(leaseScope).ConfigureAwait(false);
+        else
+            await ContinueWithoutSenderAsync(leaseScope).ConfigureAwait(false);
     }
 
     private async ValueTask ContinueWithoutSenderAsync(IDisposable? leaseScope)
