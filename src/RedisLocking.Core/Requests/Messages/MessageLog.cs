@@ -25,9 +25,9 @@ internal static partial class MessageLog
     public static partial void SucceededWithoutValue(this ILogger logger, string request, string placeholder);
 
     [LoggerMessage(8, LogLevel.Warning,
-        "The handler of request {Request} is still running, but no longer has its lock. After a behavior stops waiting for a handler, the lock is held "
-        + "for at most one more TTL, and a lock that is shared with an endpoint or your own lease only until that owner releases it. To hold the "
-        + "lock until the handler completes, add that behavior in AddMediatR, call cfg.AddLocking() after it, and lock only the request")]
+        "The handler of request {Request} is still running after a behavior stopped waiting for it, and might no longer have its lock. The lock is "
+        + "held for at most one more TTL, or until the endpoint or code that shares it completes. To hold the lock until the handler completes, "
+        + "put [Locked] only on this request, not on its sender or a wrapper. Then add that behavior in AddMediatR, and call cfg.AddLocking() after it")]
     public static partial void HandlerOutlivedLock(this ILogger logger, string request);
 
     [LoggerMessage(9, LogLevel.Warning,
