@@ -127,7 +127,7 @@ public sealed class SlowClientTests : IAsyncLifetime
 
     private Task AdvanceUntilAsync(StalledClient client, Func<bool> condition)
     {
-        return ExplainTimeoutAsync(client, Eventually.BecomesTrueAsync(AdvanceAndCheck, "the request of the client has ended"));
+        return ExplainTimeoutAsync(client, Eventually.BecomesTrueAsync(AdvanceAndCheck, "the client's request is aborted"));
 
         bool AdvanceAndCheck()
         {

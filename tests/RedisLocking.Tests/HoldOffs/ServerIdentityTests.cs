@@ -138,7 +138,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
 
     private async Task RestartWithDataAsync()
     {
-        // Redis rejects SAVE until the background save for the replica's synchronization has ended, which can be after the replica is online.
+        // Redis rejects SAVE until the background save for the replica's synchronization completes, which can be after the replica is online.
         await Eventually.BecomesTrueAsync(
             async () => (await Server.CliAsync("INFO", "persistence")).Text!.Contains("rdb_bgsave_in_progress:0", StringComparison.Ordinal),
             "no background save is in progress");
