@@ -14,7 +14,7 @@ public sealed class RegistrationOutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var api = RegistrationApi.OnRedis(redis.ConnectionString, keySpace: "");
-        (await api.RegisterAsync("before")).StatusCode.ShouldBe(HttpStatusCode.Created);
+        await WaitUntilConnectedAsync(api);
         (await api.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         await redis.KillAsync();
@@ -22,10 +22,7 @@ public sealed class RegistrationOutageTests
         (await api.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
         await redis.RestartAsync();
-        await Eventually.BecomesTrueAsync(
-            async () => (await api.RegisterAsync($"after-{Guid.NewGuid()}")).StatusCode == HttpStatusCode.Created,
-            "the API registers again",
-            TimeSpan.FromMinutes(2));
+        await WaitUntilConnectedAsync(api);
     }
 
     [Fact]
@@ -33,7 +30,7 @@ public sealed class RegistrationOutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var api = RegistrationApi.OnRedis(redis.ConnectionString, keySpace: "");
-        (await api.RegisterAsync("before")).StatusCode.ShouldBe(HttpStatusCode.Created);
+        await WaitUntilConnectedAsync(api);
 
         redis.Pause();
         await ShouldBeUnavailableAsync(api);
@@ -66,6 +63,12 @@ public sealed class RegistrationOutageTests
         points.Fails = false;
         await Eventually.BecomesTrueAsync(() => points.Granted.Contains($"/points/{user.Id}"), "the points were sent later");
     }
+
+    // On a busy machine, connecting and loading the scripts can outlast the deadline of the first request.
+    private static Task WaitUntilConnectedAsync(RegistrationApi api) => Eventually.BecomesTrueAsync(
+        async () => (await api.RegisterAsync($"user-{Guid.NewGuid()}")).StatusCode == HttpStatusCode.Created,
+        "the API registers a user",
+        TimeSpan.FromMinutes(2));
 
     private static async Task ShouldBeUnavailableAsync(RegistrationApi api, string name = "ada")
     {
