@@ -108,6 +108,10 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         copy.BeforeSocketConnect += FirstSockets.OnConnecting;
         if (_needsResp3)
             copy.Protocol = RedisProtocol.Resp3;
+
+        // No call waits for a Sentinel's reply. An HTTP proxy in the connection string is also a tunnel, and must not be replaced.
+        if (!ClientOptions.IsForSentinel(options))
+            copy.Tunnel ??= new DedicatedThreadTunnel();
         return ConnectionMultiplexer.ConnectAsync(copy);
     }
 

@@ -62,16 +62,13 @@ internal static class ClientOptions
     /// <summary>Creates the options for a connection to only the primary that the Sentinels have selected.</summary>
     public static ConfigurationOptions ForPrimary(ConfigurationOptions options, EndPoint primary) => CloneFor(options, primary);
 
-    /// <summary>Creates the options for a client that receives no pub/sub messages and doesn't depend on the thread pool.</summary>
-    public static ConfigurationOptions WithDedicatedThreads(ConfigurationOptions options, EndPoint[] endPoints)
+    /// <summary>Creates the options for the <see cref="SpareClient"/>, which receives no pub/sub messages.</summary>
+    public static ConfigurationOptions ForSpare(ConfigurationOptions options, EndPoint[] endPoints)
     {
         var copy = CloneFor(options, endPoints);
         copy.ConfigurationChannel = "";
         if (copy.CommandMap == CommandMap.Default)
             copy.CommandMap = WithoutPubSub;
-
-        // An HTTP proxy in the connection string is also a tunnel, and must not be replaced.
-        copy.Tunnel ??= new DedicatedThreadTunnel();
         return copy;
     }
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
-using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
 using StackExchange.Redis;
@@ -28,10 +27,7 @@ internal sealed partial class RedisConnection
         }
     }
 
-    /// <summary>
-    /// Gets an additional client that doesn't depend on the thread pool, or null if the main client is application-managed. The spare client sends
-    /// synchronous calls, and resends renewals whose replies are delayed.
-    /// </summary>
+    /// <summary>Gets the client that resends delayed renewals, or null if the main client is application-managed.</summary>
     public SpareClient? Spare { get; private init; }
 
     /// <summary>Gets the formatted servers or Sentinels of the connection string, or null for an application-managed client.</summary>
@@ -70,20 +66,6 @@ internal sealed partial class RedisConnection
         connection.WhenOpened(connection.Spare!.OnMainOpened);
         connection.WhenRestored(connection.Spare.RequestCheck);
         return connection;
-    }
-
-    /// <summary>
-    /// Returns the client for a call from the current thread. If the thread is blocked in a synchronous call (see <see cref="BlockedThread"/>), the
-    /// spare client is returned if it's usable, because that client receives replies without the thread pool.
-    /// </summary>
-    /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
-    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client)
-    {
-        if (BlockedThread.Current is null)
-            return client;
-
-        var substitute = Spare?.FindSubstitute(client);
-        return substitute ?? client;
     }
 
     /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>

@@ -12,7 +12,7 @@ public sealed class ClientOptionsTests
     {
         var main = ClientOptions.Parse(connectionString);
 
-        ClientOptions.WithDedicatedThreads(main, [.. main.EndPoints]).TieBreaker.ShouldBe(expected);
+        ClientOptions.ForSpare(main, [.. main.EndPoints]).TieBreaker.ShouldBe(expected);
     }
 
     [Theory]

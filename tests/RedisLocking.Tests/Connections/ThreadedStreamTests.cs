@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>Tests the stream through which the spare client reads and writes.</summary>
+/// <summary>Tests the stream through which a library-managed client reads and writes.</summary>
 [Tier.Unit]
 public sealed class ThreadedStreamTests : IAsyncLifetime
 {

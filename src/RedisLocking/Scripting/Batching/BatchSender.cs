@@ -35,8 +35,6 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = opened.GetReply();
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
-        if (!script.RunsInBackground)
-            multiplexer = runner.Connection.SelectClient(multiplexer);
 
         var canSendNow = hasTimer && !MustWaitForAdmission;
         if (canSendNow && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
