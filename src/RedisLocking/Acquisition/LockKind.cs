@@ -20,7 +20,7 @@ namespace RedisLocking.Acquisition;
 /// <param name="idSuffix">The suffix of its lease IDs, which scripts use to identify the lock type.</param>
 /// <param name="store">The store that contains the locks.</param>
 /// <param name="services">The services that all lock types share.</param>
-internal abstract class LockKind(string name, string idSuffix, ILockStore store, AcquisitionServices services)
+internal abstract class LockKind(string name, string idSuffix, ILockStore store, AcquisitionServices services) : IDeadlineExtender
 {
     public string Name => name;
 
@@ -120,6 +120,14 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     /// <inheritdoc cref="OverloadPolicy.KeepsWaiting"/>
     public bool CanWaitOutOverload(TimeSpan waited) => !Host.IsClosing && !store.WasNeverReachable && services.Overload?.KeepsWaiting(waited) is true;
+
+    public TimeSpan? ExtendDeadline(TimeSpan originalDeadline)
+    {
+        // A call can give up slightly before its deadline.
+        var now = Host.Clock.Now;
+        var overrun = (now - originalDeadline).Duration();
+        return CanWaitOutOverload(overrun) ? now + store.OperationDeadline : null;
+    }
 
     /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
     public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);

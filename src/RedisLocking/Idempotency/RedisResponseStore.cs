@@ -89,7 +89,7 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     private ResentCall CreateCall(RedisScript script, LockName name)
     {
         RedisKey[] keys = [runner.Keys.ForLock(name).Response];
-        return new ResentCall(_resender, script, _ => keys) { CanExtend = RequestAcquisition.IsInProgress ? mutexes.CanWaitOutOverload : null };
+        return new ResentCall(_resender, script, _ => keys) { Extender = RequestAcquisition.IsInProgress ? mutexes : null };
     }
 
     private static async Task<RedisResult> RunAsync(ResentCall call, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)

@@ -225,12 +225,12 @@ internal sealed class MultiLockAcquirer(
     /// <summary>Extends the deadline of the shared call if every coordinator allows that.</summary>
     private sealed class JointExtender(List<Participant> participants, CancellationToken cancellationToken) : IDeadlineExtender
     {
-        public TimeSpan? ExtendDeadline()
+        public TimeSpan? ExtendDeadline(TimeSpan originalDeadline)
         {
             if (cancellationToken.IsCancellationRequested)
                 return null;
 
-            var deadlines = participants.ConvertAll(static participant => participant.LockCoordinator.ExtendDeadline());
+            var deadlines = participants.ConvertAll(participant => participant.LockCoordinator.ExtendDeadline(originalDeadline));
             return deadlines.Contains(null) ? null : deadlines.Min();
         }
     }

@@ -4,5 +4,6 @@ namespace RedisLocking.Scripting;
 internal interface IDeadlineExtender
 {
     /// <summary>Returns the new deadline, or null if the call must fail.</summary>
-    TimeSpan? ExtendDeadline();
+    /// <param name="originalDeadline">The deadline of the call before its first extension.</param>
+    TimeSpan? ExtendDeadline(TimeSpan originalDeadline);
 }

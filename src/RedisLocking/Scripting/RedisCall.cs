@@ -7,6 +7,8 @@ namespace RedisLocking.Scripting;
 /// <summary>Describes a call that the <see cref="ScriptRunner"/> sends.</summary>
 internal sealed class RedisCall : GatedCall
 {
+    private readonly TimeSpan _originalDeadline;
+
     /// <summary>Initializes a new instance of the <see cref="RedisCall"/> class.</summary>
     /// <param name="script">The script, or null for another command.</param>
     /// <param name="getKeys">Returns the keys, given whether the server is a Cluster. Null if the call selects its server in another way.</param>
@@ -14,6 +16,7 @@ internal sealed class RedisCall : GatedCall
     public RedisCall(RedisScript? script, Func<bool, RedisKey[]>? getKeys, TimeSpan deadline)
         : base(deadline)
     {
+        _originalDeadline = deadline;
         Script = script;
         GetKeys = getKeys;
         Priority = script?.Priority ?? CallPriority.Normal;
@@ -44,7 +47,7 @@ internal sealed class RedisCall : GatedCall
         if (Extender is null || IsNeeded?.Invoke() is false)
             return false;
 
-        var extended = Extender.ExtendDeadline();
+        var extended = Extender.ExtendDeadline(_originalDeadline);
         Deadline = extended ?? Deadline;
         return extended is not null;
     }

@@ -167,7 +167,7 @@ internal partial class LockCoordinator
         /// <summary>Gets a value indicating whether an overload of this process explained the failure when it occurred.</summary>
         public bool IsOverload { get; init; }
 
-        /// <summary>Gets or sets the time at which a deadline was first extended since the last failure, or null if none was.</summary>
-        public TimeSpan? ExtendedAt { get; set; }
+        /// <summary>Gets or sets the first deadline that a call has outlasted since the last failure, or null if none has.</summary>
+        public TimeSpan? MissedDeadline { get; set; }
     }
 }

@@ -13,9 +13,9 @@ namespace RedisLocking.Acquisition;
 /// </remarks>
 internal partial class LockCoordinator : IDeadlineExtender
 {
-    private bool HasExtendedCall => _outage?.ExtendedAt is not null;
+    private bool HasMissedDeadline => _outage?.MissedDeadline is not null;
 
-    public TimeSpan? ExtendDeadline()
+    public TimeSpan? ExtendDeadline(TimeSpan originalDeadline)
     {
         lock (_stripe.Gate)
         {
@@ -26,10 +26,8 @@ internal partial class LockCoordinator : IDeadlineExtender
             if (!canExtend)
                 return null;
 
-            var now = Now;
-            _outage ??= new Outage(now, Failure: null);
-            _outage.ExtendedAt ??= now;
-            return now + _kind.Store.OperationDeadline;
+            RecordMissedDeadline_NeedsGate(originalDeadline);
+            return Now + _kind.Store.OperationDeadline;
         }
     }
 
@@ -40,9 +38,9 @@ internal partial class LockCoordinator : IDeadlineExtender
         if (IsOverload_NeedsGate(failure))
             return MustCompleteDespiteOverload;
 
-        // The reply to an extended call is too old to prove a conflict for a caller whose wait lasted beyond the original deadline.
-        if (failure is null && _outage?.ExtendedAt is { } extendedAt)
-            return SelectOverdueBy(extendedAt);
+        // A reply that is handled after its deadline is too old to prove a conflict for a caller whose wait lasted beyond that deadline.
+        if (failure is null && _outage?.MissedDeadline is { } missedDeadline)
+            return SelectOverdueBy(missedDeadline);
         return static waiter => waiter.IsLastAttempt;
     }
 
@@ -50,6 +48,12 @@ internal partial class LockCoordinator : IDeadlineExtender
     protected virtual bool HasWaiter_NeedsGate(Func<Waiter, bool> predicate) => Waiters.Any(predicate);
 
     private static Func<Waiter, bool> SelectOverdueBy(TimeSpan time) => waiter => waiter.WasOverdueAt(time);
+
+    private void RecordMissedDeadline_NeedsGate(TimeSpan deadline)
+    {
+        _outage ??= new Outage(Now, Failure: null);
+        _outage.MissedDeadline ??= deadline;
+    }
 
     private bool MustCompleteDespiteOverload(Waiter waiter) => waiter.IsRequest ? waiter.WasOverdueAt(Now - _kind.MaxOutage) : waiter.IsLastAttempt;
 

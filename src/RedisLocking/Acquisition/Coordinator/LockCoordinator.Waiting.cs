@@ -63,7 +63,7 @@ internal partial class LockCoordinator : IWakeable
         CreateQueueEntryWithNewId_NeedsGate(inFront);
 
         // The deadline of a batch can't be extended.
-        var joinsAlone = IsShared || inFront || HasExtendedCall;
+        var joinsAlone = IsShared || inFront || HasMissedDeadline;
         return joinsAlone ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
     }
 
@@ -221,7 +221,7 @@ internal partial class LockCoordinator : IWakeable
     private Step ContinueWaiting_NeedsGate(TimeSpan holderTtl)
     {
         _holderExpiresAt = Now + holderTtl;
-        if (HasExtendedCall)
+        if (HasMissedDeadline)
             _queueEntry!.AwaitNextReply(Now);
         var rejected = TakeOverdue_NeedsGate(failure: null);
         _outage = null;

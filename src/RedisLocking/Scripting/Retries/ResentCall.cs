@@ -38,11 +38,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <summary>Gets a value indicating whether the call is treated as large regardless of its arguments.</summary>
     public bool IsLarge { get; init; }
 
-    /// <summary>
-    /// Gets a function that decides whether the call continues although this process hasn't read a reply by the deadline. Its argument is the time since
-    /// the original deadline. If it's null, the deadline is fixed.
-    /// </summary>
-    public Func<TimeSpan, bool>? CanExtend { get; init; }
+    /// <inheritdoc cref="RedisCall.Extender"/>
+    public IDeadlineExtender? Extender { get; init; }
 
     /// <summary>Gets a callback that receives the task of each copy that is sent.</summary>
     public Action<Task>? OnSent { get; init; }
@@ -85,12 +82,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             if (deadline - Now > GatedCall.MinAttemptTime)
                 continue;
 
-            // The last attempt can complete slightly before the deadline.
-            var overrun = (Now - originalDeadline).Duration();
-            var canExtend = failure.MayBeLocal && CanExtend?.Invoke(overrun) is true;
-            if (!canExtend)
-                throw failure;
-            deadline = Now + resender.OperationDeadline;
+            var extendedDeadline = failure.MayBeLocal ? Extender?.ExtendDeadline(originalDeadline) : null;
+            deadline = extendedDeadline ?? throw failure;
         }
     }
 
