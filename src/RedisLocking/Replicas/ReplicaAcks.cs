@@ -107,15 +107,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private async Task<Acknowledgment?> JoinRoundAsync(IConnectionMultiplexer client, PendingGrant grant)
     {
         var primary = await _runner.WaitForReplyAsync(PrimaryLookup.FindAsync(client, grant.LockKey), grant.Deadline).ConfigureAwait(false);
-        try
-        {
-            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grant), grant.Deadline).ConfigureAwait(false);
-        }
-        catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
-        {
-            var grantWithScriptText = grant with { NeedsScriptText = true };
-            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grantWithScriptText), grant.Deadline).ConfigureAwait(false);
-        }
+        return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grant), grant.Deadline).ConfigureAwait(false);
     }
 
     // All commands are pipelined: one script for each hash slot, followed by WAIT.
@@ -154,11 +146,9 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     {
         RedisKey[] keys = [acksKey, .. grants.Select(grant => (RedisKey)grant.LockKey)];
         RedisValue[] arguments = [KeyTtl, .. grants.Select(grant => (RedisValue)grant.LeaseId)];
-        var database = primary.Multiplexer.GetDatabase();
-        var needsScriptText = Array.Exists(grants, grant => grant.NeedsScriptText);
-        var scriptCall = needsScriptText
-            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(ConfirmScript, keys, arguments), OnThisPrimary)
-            : database.ScriptEvaluateAsync(ConfirmScript.Hash, keys, arguments, OnThisPrimary);
+
+        // Always send the script's text. A retry after NOSCRIPT would follow the round's WAIT, which would then not cover the write.
+        var scriptCall = primary.Multiplexer.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(ConfirmScript, keys, arguments), OnThisPrimary);
         var firstLockKey = keys[1];
         var primaryLookup = PrimaryLookup.FindAsync(primary.Multiplexer, firstLockKey);
         await Task.WhenAll(scriptCall, primaryLookup).ConfigureAwait(false);
@@ -205,7 +195,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         };
 
     /// <summary>Represents a lock that the primary has granted, and that replicas must still acknowledge.</summary>
-    private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool NeedsScriptText = false);
+    private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline);
 
     /// <summary>Represents the replication state of a lease on one primary.</summary>
     /// <param name="IsHeld">Whether the server has the lease.</param>

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -54,7 +53,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
     /// <summary>Deletes the key if it has the specified value. Returns false if nothing was changed, and throws if the outcome is unknown.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> TryDeleteAsync(IConnectionMultiplexer client, RedisKey key, string value)
+    public async ValueTask<bool> TryDeleteAsync(IConnectionMultiplexer client, RedisKey key, string value, bool onReader)
     {
         if (_command is not { } command)
             return false;
@@ -68,7 +67,7 @@ internal sealed class NativeDelete(KeySpace keys)
         try
         {
             var call = client.GetDatabase().ExecuteAsync(command.Name, command.GetArguments(key, value), ScriptRunner.OnPrimary);
-            var deletedKeys = (long)await BlockedThread.Relay(call).ConfigureAwait(false);
+            var deletedKeys = (long)await new ReplyAwaitable(call, onReader);
             if (deletedKeys == 1)
                 return true;
             _callsToSkip = SkipCountAfterMiss;

@@ -23,6 +23,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     public MonotonicClock Clock => clock;
 
+    /// <summary>
+    /// Gets a value indicating whether the reply to a call from the current thread is received on the client's reader thread, so that its deadline doesn't
+    /// depend on the thread pool. A <see cref="BlockedThread"/> receives its replies itself, and an application-managed client might read on the pool.
+    /// </summary>
+    public bool ReceivesOnReader => connection.OwnsClient && (TimeCritical.IsActive || BlockedThread.Current is null);
+
     /// <summary>Gets the scheduler for the calls that callers wait for.</summary>
     public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxDispatchesInFlight);
 
@@ -116,7 +122,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
         catch (RedisServerException error) when (script.NeedsUndeclaredKeysFlag(error.Message))
         {
-            PrepareResend(call);
+            var now = clock.Now;
+            call.ExtendIfLate(now);
+            ThrowIfLate(now, call.Deadline);
             return await EvaluateAsync(multiplexer, script.Flagged, keys, arguments, call).ConfigureAwait(false);
         }
     }
@@ -150,29 +158,10 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    private async Task<RedisResult> EvaluateAsync(
-        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
+    private Task<RedisResult> EvaluateAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
     {
-        var database = multiplexer.GetDatabase();
-        try
-        {
-            var callByHash = database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary);
-            return await WaitForReplyAsync(callByHash, call.Deadline, call).ConfigureAwait(false);
-        }
-        catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
-        {
-            // EVAL also caches the script. This happens only after a restart or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
-            PrepareResend(call);
-            var callWithText = database.ExecuteAsync("EVAL", GetEvalArguments(script, keys, arguments), OnPrimary);
-            return await WaitForReplyAsync(callWithText, call.Deadline, call).ConfigureAwait(false);
-        }
-    }
-
-    private void PrepareResend(RedisCall call)
-    {
-        var now = clock.Now;
-        call.ExtendIfLate(now);
-        ThrowIfLate(now, call.Deadline);
+        var reply = new ScriptEvaluation(this, multiplexer, script, keys, arguments).SendAsync(call.Deadline, call);
+        return WaitForReplyAsync(reply, call.Deadline, call);
     }
 
     /// <summary>Waits for a reply until the deadline, which <paramref name="call"/> can extend.</summary>
@@ -185,7 +174,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         {
             return await reply.WaitAsync(GetRemaining(deadline), clock.Provider).ConfigureAwait(false);
         }
-        catch (TimeoutException) when (call?.Extender is not null && !reply.IsFaulted)
+        catch (TimeoutException) when (reply.IsCompleted)
+        {
+            // The reply has arrived, but a busy thread pool runs timers first.
+            return await reply.ConfigureAwait(false);
+        }
+        catch (TimeoutException) when (call?.Extender is not null)
         {
             var isExtended = call.TryExtend();
             if (!isExtended)

@@ -49,6 +49,14 @@ internal partial class LockCoordinator : IDeadlineExtender
 
     private static Func<Waiter, bool> SelectOverdueBy(TimeSpan time) => waiter => waiter.WasOverdueAt(time);
 
+    /// <summary>Records a reply that found the lock held, if it has waited for a thread until after the deadline of its call.</summary>
+    private void RecordIfLate_NeedsGate(TimeSpan sentAt)
+    {
+        var deadline = sentAt + _kind.Store.OperationDeadline;
+        if (Now > deadline)
+            RecordMissedDeadline_NeedsGate(deadline);
+    }
+
     private void RecordMissedDeadline_NeedsGate(TimeSpan deadline)
     {
         _outage ??= new Outage(Now, Failure: null);

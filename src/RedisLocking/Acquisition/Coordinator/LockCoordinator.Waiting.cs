@@ -203,6 +203,7 @@ internal partial class LockCoordinator : IWakeable
                 return CreateEntry_NeedsGate(id, sentAt, token, reply.TokenCount, handoffKind);
             case AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed:
                 _queueEntry.OnQueued(sentAt, Now, reply.HolderTtl);
+                RecordIfLate_NeedsGate(sentAt);
                 return ContinueWaiting_NeedsGate(reply.HolderTtl);
             case AcquireStatus.Rejected:
                 _holderExpiresAt = Now + reply.HolderTtl;

@@ -324,6 +324,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private Step HandleConflict_NeedsGate(TimeSpan holderExpiresAt)
     {
         _holderExpiresAt = holderExpiresAt;
+        RecordIfLate_NeedsGate(_sentAt);
         var rejected = TakeOverdue_NeedsGate(failure: null);
         _outage = null;
         Step next;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
@@ -42,7 +43,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             batch.IsSent = true;
             try
             {
-                var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
+                var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id, runner.ReceivesOnReader).ConfigureAwait(false);
                 if (isDeleted)
                 {
                     runner.OnReplyReceived(batch.FirstLock);
@@ -72,21 +73,15 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (needsRunner || !canSendNow)
             return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
 
-        var database = multiplexer.GetDatabase();
         try
         {
             RedisResult reply;
-            if (script.RunsInBackground)
-                reply = await SendWithoutThreadPool(database, batch);
+            if (script.RunsInBackground && runner.Connection.Spare is { } spare)
+                reply = await new ReplyAwaitable(SendHedgedAsync(multiplexer, spare, batch), onReader: true);
             else
-                reply = await BlockedThread.Relay(EvaluateAsync(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
+                reply = await EvaluateAsync(multiplexer, batch.Keys, batch.Arguments, batch.Deadline).ConfigureAwait(false);
             runner.OnReplyReceived(batch.FirstLock);
             return new(reply);
-        }
-        catch (Exception error) when (script.RunsInBackground && ServerErrors.IsUnknownScript(error))
-        {
-            // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
-            return new(await SendWithScriptText(database, batch.Keys, batch.Arguments, batch.Deadline));
         }
         catch (Exception error) when (CanRetry(error))
         {
@@ -94,7 +89,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             if (CanUseThreadPool && ServerErrors.IsTransient(error))
                 batch.IsSent = false;
 
-            // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
+            // The runner waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
             return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
         }
         catch (RedisConnectionException error) when (script.IsResent)
@@ -118,10 +113,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 
     /// <summary>Determines whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
-        ServerErrors.IsUnknownScript(error)
-        || ServerErrors.IsTransient(error)
-        || ServerErrors.NeedsServerIdentity(error)
-        || script.Script.NeedsUndeclaredKeysFlag(error.Message);
+        ServerErrors.IsTransient(error) || ServerErrors.NeedsServerIdentity(error) || script.Script.NeedsUndeclaredKeysFlag(error.Message);
 
     private void RecordLostReply(ScriptBatch batch, RedisConnectionException error)
     {
@@ -150,44 +142,21 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.CreateSlotsChanged();
     }
 
-    private Task<RedisResult> EvaluateAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
-        database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);
-
-    /// <summary>
-    /// Sends a background call and awaits its reply without a thread pool thread. If the reply is delayed, the call is also sent through the spare
-    /// client, if there is one, because only that client can receive a reply while all thread pool threads are blocked.
-    /// </summary>
-    private ReaderAwaitable SendWithoutThreadPool(IDatabase database, ScriptBatch batch)
+    private ValueTask<RedisResult> EvaluateAsync(IConnectionMultiplexer client, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
-        if (runner.Connection.Spare is not { } spare)
-            return new ReaderAwaitable(EvaluateAsync(database, batch.Keys, batch.Arguments));
+        var onReader = script.RunsInBackground || runner.ReceivesOnReader;
+        return new ScriptEvaluation(runner, client, script.Script, keys, arguments).ReceiveAsync(onReader, deadline);
+    }
 
+    /// <summary>Sends a background call. If its reply is delayed, the call is also sent through the spare client.</summary>
+    private Task<RedisResult> SendHedgedAsync(IConnectionMultiplexer mainClient, SpareClient spare, ScriptBatch batch)
+    {
         // Copy the keys and arguments, because the batch is reused after the first reply, and the other client might not have sent its call yet.
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
         var deadline = batch.Deadline;
-        var call = EvaluateAsync(database, keys, arguments);
-        var firstReply = HedgedCall.RunAsync(call, spare, SendCopy, runner.Clock, deadline);
-        return new ReaderAwaitable(firstReply);
+        return HedgedCall.RunAsync(Send(mainClient), spare, Send, runner.Clock, deadline);
 
-        Task<RedisResult> SendCopy(IConnectionMultiplexer client) => SendCopyAsync(client.GetDatabase(), keys, arguments, deadline);
-    }
-
-    private async Task<RedisResult> SendCopyAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
-    {
-        try
-        {
-            return await new ReaderAwaitable(EvaluateAsync(database, keys, arguments));
-        }
-        catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
-        {
-            return await SendWithScriptText(database, keys, arguments, deadline);
-        }
-    }
-
-    private ReaderAwaitable SendWithScriptText(IDatabase database, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
-    {
-        runner.ThrowIfLate(runner.Clock.Now, deadline);
-        return new ReaderAwaitable(database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary));
+        Task<RedisResult> Send(IConnectionMultiplexer client) => EvaluateAsync(client, keys, arguments, deadline).AsTask();
     }
 }

@@ -14,7 +14,8 @@ namespace RedisLocking.Scripting;
 /// <remarks>
 /// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one
 /// timer is enough. A batch that times out is abandoned, which makes room for the next one. A late reply to such a batch can safely be ignored,
-/// because the code that created each lease ID is responsible for removing it from Redis.
+/// because the code that created each lease ID is responsible for removing it from Redis. A reply is <em>received</em> as soon as the client has read
+/// it, which stops the timeout and makes room for the next batch. It's then <em>delivered</em> to its calls, which can wait for a thread for any time.
 /// </remarks>
 internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {
@@ -199,7 +200,13 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         // Send the next batches before delivering the replies, so that Redis can work in the meantime.
         FailLateCalls(late);
         StartAll(next);
-        DeliverReplies(batch, result);
+
+        // Delivery logs, and starts the hold time of a lease, so it must wait until a thread is free to run the caller.
+        var isOnReader = TimeCritical.IsActive && _runner.Connection.OwnsClient;
+        if (isOnReader && !_script.RunsInBackground)
+            batch.DeliverLater(result);
+        else
+            DeliverReplies(batch, result);
         return next;
     }
 
@@ -218,7 +225,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         return failure;
     }
 
-    private void DeliverReplies(ScriptBatch batch, CallResult<byte[]?> result)
+    public void DeliverReplies(ScriptBatch batch, CallResult<byte[]?> result)
     {
         var failure = result.Failure;
         if (failure is null && !batch.IsValidReply(result.GetReply()))

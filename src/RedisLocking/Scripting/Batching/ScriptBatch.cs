@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using RedisLocking.Availability;
+using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -18,6 +19,10 @@ internal sealed class ScriptBatch
     private readonly RedisKey[]?[] _keysByCount;
     private readonly RedisValue[]?[] _argumentsByCount;
     private bool _hasMixedTerms;
+
+    // The result that waits for its delivery, and the execution context of the code that sent the batch.
+    private CallResult<byte[]?> _result;
+    private ExecutionContext? _context;
 
     public ScriptBatch(BatchingQueue queue, PendingCalls pending, BatchedScript script)
     {
@@ -160,6 +165,17 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>
+    /// Delivers a result on the thread pool, in the current execution context. A <see cref="BlockedThread"/> can deliver it too, because it might be
+    /// waiting for the same lock while it occupies the last thread of the pool.
+    /// </summary>
+    public void DeliverLater(CallResult<byte[]?> result)
+    {
+        _result = result;
+        _context = ExecutionContext.Capture();
+        BlockedThread.PostToAny(static batch => ((ScriptBatch)batch!).DeliverInContext(), this);
+    }
+
+    /// <summary>
     /// Delivers the replies to the calls. The reply to a batch indicates that a call failed but doesn't include its error, so such a call is passed
     /// to <paramref name="sendSeparately"/>, which resends it alone to obtain the error.
     /// </summary>
@@ -208,9 +224,21 @@ internal sealed class ScriptBatch
         IsSent = false;
         LostReply = null;
         _hasMixedTerms = false;
+        _result = default;
+        _context = null;
         Array.Clear(_calls, 0, Count);
         Count = 0;
     }
+
+    private void DeliverInContext()
+    {
+        if (_context is null)
+            Deliver();
+        else
+            ExecutionContext.Run(_context, static batch => ((ScriptBatch)batch!).Deliver(), this);
+    }
+
+    private void Deliver() => Queue.DeliverReplies(this, _result);
 
     private RedisValue[] GetPooledArguments(int length) => _argumentsByCount[Count] ??= new RedisValue[length];
 }

@@ -50,7 +50,7 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
     {
         try
         {
-            var reply = await new ReaderAwaitable(call);
+            var reply = await new ReplyAwaitable(call, onReader: true);
             TrySetResult(reply);
         }
         catch (Exception error)
@@ -72,7 +72,7 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
             if (_spare.ConnectedClient is not { } client)
                 return;
 
-            var reply = await new ReaderAwaitable(_sendCopy(client));
+            var reply = await new ReplyAwaitable(_sendCopy(client), onReader: true);
             TrySetResult(reply);
         }
         catch (Exception)

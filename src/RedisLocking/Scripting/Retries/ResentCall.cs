@@ -150,23 +150,16 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         _waitsUntil = until;
         DiscardUnusableCopies(client);
         if (IsCopyDue(arguments))
-            Send(client, arguments, until, isScriptUnknown: false);
+            Send(client, arguments, until, deadline);
         else if (Now >= _nextRouteCheckAt)
             SendRouteCheck(client);
 
-        while (true)
-        {
-            var completed = await _runner.WaitForReplyAsync(Task.WhenAny(_copies), until).ConfigureAwait(false);
-            _copies.Remove(completed);
-            try
-            {
-                return await completed.ConfigureAwait(false);
-            }
-            catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
-            {
-                Send(client, arguments, until, isScriptUnknown: true);
-            }
-        }
+        // Examine the copies even after a timeout, which a busy thread pool can report before a reply that has already arrived.
+        Task replyOrTimeout = _runner.WaitForReplyAsync(Task.WhenAny(_copies), until);
+        await replyOrTimeout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var completed = _copies.Find(static copy => copy.IsCompleted) ?? throw new TimeoutException();
+        _copies.Remove(completed);
+        return await completed.ConfigureAwait(false);
     }
 
     private bool IsCopyDue(RedisValue[] arguments)
@@ -182,23 +175,17 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         return !hasUnreadReply;
     }
 
-    private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isScriptUnknown)
+    private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, TimeSpan deadline)
     {
-        var keys = GetKeys(_runner.IsCluster());
-        var database = client.GetDatabase();
+        var evaluation = new ScriptEvaluation(_runner, client, script, GetKeys(_runner.IsCluster()), arguments);
         _runner.ThrowIfLate(Now, until);
 
         // Send a copy on every second attempt. The factor is 1.5 instead of 2, so that this also works if a timer fires slightly early.
         _nextCopyAt = Now + (1.5 * resender.AttemptTimeout);
         _nextRouteCheckAt = Now + resender.OperationDeadline;
         _routeCheck = null;
-        var needsScriptText = isScriptUnknown;
-        if (!needsScriptText)
-            needsScriptText = resender.TryMarkFirstUse(script);
-
-        var copy = needsScriptText
-            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, keys, arguments), ScriptRunner.OnPrimary)
-            : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary);
+        var isFirstUse = resender.TryMarkFirstUse(script);
+        var copy = isFirstUse ? evaluation.SendTextAsync() : evaluation.SendAsync(deadline);
         _copies.Add(copy);
         OnSent?.Invoke(copy);
     }

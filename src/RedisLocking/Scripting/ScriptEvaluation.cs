@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+using StackExchange.Redis;
+
+namespace RedisLocking.Scripting;
+
+/// <summary>
+/// Represents one run of a script on a client. The script is identified by its hash, and its text is sent only if the server doesn't have it. That
+/// happens after a restart, a failover or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
+/// </summary>
+internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultiplexer client, RedisScript script, RedisKey[] keys, RedisValue[] arguments)
+{
+    /// <summary>Sends the script, and returns a task whose continuations never run on the reader thread.</summary>
+    /// <inheritdoc cref="ReceiveAsync"/>
+    public Task<RedisResult> SendAsync(TimeSpan deadline, RedisCall? call = null)
+    {
+        var onReader = runner.ReceivesOnReader;
+        var received = ReceiveAsync(onReader, deadline, call).AsTask();
+        if (!onReader)
+            return received;
+
+        var delivered = new TaskCompletionSource<RedisResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        new ReplyAwaitable(received, onReader).UnsafeOnCompleted(() => delivered.SetFromTask(received));
+        return delivered.Task;
+    }
+
+    /// <summary>Sends the script, and completes on the thread that receives the reply.</summary>
+    /// <param name="onReader">Whether the reply is received on the client's reader thread (see <see cref="ReplyAwaitable"/>).</param>
+    /// <param name="deadline">The time after which the script's text is no longer sent.</param>
+    /// <param name="call">The call whose deadline applies instead, because it can be extended.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<RedisResult> ReceiveAsync(bool onReader, TimeSpan deadline, RedisCall? call = null)
+    {
+        try
+        {
+            var callByHash = client.GetDatabase().ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary);
+            return await new ReplyAwaitable(callByHash, onReader);
+        }
+        catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
+        {
+            runner.ThrowIfLate(runner.Clock.Now, call?.Deadline ?? deadline);
+            return await new ReplyAwaitable(SendTextAsync(), onReader);
+        }
+    }
+
+    /// <summary>Sends the script's text, which the server also caches.</summary>
+    public Task<RedisResult> SendTextAsync() =>
+        client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, keys, arguments), ScriptRunner.OnPrimary);
+}
