@@ -39,6 +39,9 @@ internal sealed class CallBatch
     /// <summary>Gets a value indicating whether any call or its reply can be large (see <see cref="CallMeter.HasLargeCalls"/>).</summary>
     public bool IsLarge => _calls.Exists(static call => call.Meter is { HasLargeCalls: true });
 
+    /// <summary>Gets or sets a value indicating whether Redis replied, but the reply had to wait for a thread.</summary>
+    public bool WasReplyDelayed { get; set; }
+
     /// <summary>Notifies the meters of the pending calls that a copy of this batch was sent, so that they can track its reply.</summary>
     public void OnSent(Task reply)
     {

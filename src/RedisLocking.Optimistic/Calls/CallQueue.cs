@@ -10,7 +10,7 @@ namespace RedisLocking.Optimistic.Calls;
 /// <remarks>
 /// A queued call doesn't need a timer, because the batches in flight have earlier deadlines and free up capacity when they complete.
 /// </remarks>
-internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRunner runner)
+internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRunner runner, TimeSpan operationDeadline)
 {
     // Two batches keep Redis busy while one reply is being processed. With more, the batches would be smaller and each call would cost
     // more.
@@ -105,8 +105,18 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         {
             _inFlightCount--;
             _slowBatches.Remove(batch);
+            if (batch.WasReplyDelayed)
+                RestartDeadlines_NeedsGate();
             return TakeNextBatch_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
         }
+    }
+
+    // The queued calls have been waiting for this process instead of Redis, so that time must not count against them.
+    private void RestartDeadlines_NeedsGate()
+    {
+        var deadline = runner.Clock.Now + operationDeadline;
+        foreach (var call in _queuedCalls)
+            call.Deadline = deadline;
     }
 
     private CallBatch? TakeNextBatch_NeedsGate(int limit)

@@ -66,8 +66,11 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
 
             var result = await scriptCall.AttemptAsync(batch.BuildArguments(callNumber, RecordTtl), deadline, HasNoCallToCancel).ConfigureAwait(false);
             failure = result.Failure;
-            if (failure is null)
-                return PartReply.Split((RedisResult[])result.GetReply()!, batch.Calls.Count);
+            if (failure is not null)
+                continue;
+
+            batch.WasReplyDelayed = scriptCall.IsAttemptOverdue;
+            return PartReply.Split((RedisResult[])result.GetReply()!, batch.Calls.Count);
         }
 
         bool HasNoCallToCancel() =>

@@ -68,5 +68,5 @@ internal sealed class StoreCallDispatcher(ScriptRunner runner, StoreKeys keys, S
         }
     }
 
-    private CallQueue CreateQueue(CallKind kind) => new(kind.Script, _sender, runner);
+    private CallQueue CreateQueue(CallKind kind) => new(kind.Script, _sender, runner, operationDeadline);
 }

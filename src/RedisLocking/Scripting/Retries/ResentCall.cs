@@ -53,6 +53,9 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <summary>Gets a value indicating whether the last attempt was rejected, so that retrying wouldn't help.</summary>
     public bool IsRejected { get; private set; }
 
+    /// <summary>Gets a value indicating whether the last attempt's time is over. If that attempt has just succeeded, its reply waited for a thread.</summary>
+    public bool IsAttemptOverdue => Now > _waitsUntil;
+
     private TimeSpan Now => _runner.Clock.Now;
 
     /// <summary>Retries the call until it receives a reply or the operation deadline passes.</summary>
