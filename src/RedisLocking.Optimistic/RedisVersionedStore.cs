@@ -63,7 +63,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
         : this(
             RedisStoreOptionsRules.Validate(options, needsConnection: true),
-            (clock, logger) => RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials),
+            (clock, logger) => RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials, needsSpare: false),
             timeProvider,
             loggerFactory,
             meterFactory)

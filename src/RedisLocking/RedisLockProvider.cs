@@ -372,7 +372,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     // Waiting for replicas blocks a connection, so it uses a dedicated one.
     private ReplicaAcks CreateReplicaAcks()
     {
-        var connection = RedisConnection.Create(_options.ConnectionString!, _setup.Clock, _setup.Logger, _options.Credentials);
+        var connection = RedisConnection.Create(_options.ConnectionString!, _setup.Clock, _setup.Logger, _options.Credentials, needsSpare: false);
         var runner = new ScriptRunner(connection, _keys, _setup.Clock);
         return new ReplicaAcks(_options.ReplicaAcks, _options.ReplicaTimeout, runner, _options.OperationDeadline);
     }

@@ -25,7 +25,8 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
         KeyPrefix = options.Value.KeyPrefix;
         ChannelPrefix = ClientOptions.GetChannelPrefix(options.Value.ConnectionString!);
         var clock = new MonotonicClock(time);
-        _connection = RedisConnection.Create(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category), options.Value.Credentials);
+        var logger = loggers.CreateLogger(LockLog.Category);
+        _connection = RedisConnection.Create(options.Value.ConnectionString!, clock, logger, options.Value.Credentials, needsSpare: false);
         Scripts = new ScriptResender(new ScriptRunner(_connection, new KeySpace(KeyPrefix), clock), _deadline);
 
         // Check periodically that the server is still the primary, because an instance that only subscribes makes no call that would reveal a failover.

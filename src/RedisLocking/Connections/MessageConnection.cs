@@ -28,7 +28,7 @@ internal static class MessageConnection
         if (settings is null)
             return connection;
 
-        var messages = RedisConnection.Create(settings, clock, logger, credentials);
+        var messages = RedisConnection.Create(settings, clock, logger, credentials, needsSpare: false);
         connection.WhenOpened(opened => _ = OpenAsync(messages));
         return messages;
     }

@@ -27,8 +27,8 @@ internal sealed partial class RedisConnection
         }
     }
 
-    /// <summary>Gets the client that resends delayed renewals, or null if the main client is application-managed.</summary>
-    public SpareClient? Spare { get; private init; }
+    /// <summary>Gets the client that resends delayed renewals, or null if there is none.</summary>
+    public SpareClient? Spare { get; private set; }
 
     /// <summary>Gets the formatted servers or Sentinels of the connection string, or null for an application-managed client.</summary>
     private string? ConfiguredEndPoints { get; init; }
@@ -48,7 +48,9 @@ internal sealed partial class RedisConnection
     /// <summary>Gets a function that returns the reason why a new client couldn't be configured or authenticated.</summary>
     private Func<string?> GetFailureReason { get; init; } = static () => null;
 
-    public static RedisConnection Create(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default)
+    /// <summary>Creates a connection with a library-managed client. Only a connection that renews leases needs a <see cref="Spare"/> client.</summary>
+    public static RedisConnection Create(
+        string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default, bool needsSpare = true)
     {
         var parsed = ConnectionString.Parse(connectionString);
         if (parsed.IsMalformed)
@@ -56,16 +58,16 @@ internal sealed partial class RedisConnection
 
         var options = ClientOptions.ApplyRequiredSettings(parsed.Options);
         var factory = new ClientFactory(options, credentials.ForServer(connectionString), clock);
-        return Create(factory, clock, logger);
+        var connection = Create(factory, clock, logger);
+        if (needsSpare)
+            connection.AddSpare(factory);
+        return connection;
     }
 
     public static RedisConnection Create(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
         var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
-        var connection = hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
-        connection.WhenOpened(connection.Spare!.OnMainOpened);
-        connection.WhenRestored(connection.Spare.RequestCheck);
-        return connection;
+        return hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
     }
 
     /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>
@@ -75,6 +77,13 @@ internal sealed partial class RedisConnection
             RoleCheck?.OnUsed(multiplexer);
     }
 
+    private void AddSpare(ClientFactory factory)
+    {
+        Spare = new SpareClient(factory, _clock);
+        WhenOpened(Spare.OnMainOpened);
+        WhenRestored(Spare.RequestCheck);
+    }
+
     private static RedisConnection CreateWithSentinels(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
         var follower = new PrimaryFollower(factory, clock, logger);
@@ -82,7 +91,6 @@ internal sealed partial class RedisConnection
         {
             ConfiguredEndPoints = ClientOptions.FormatEndPoints(factory.Options),
             Follower = follower,
-            Spare = new SpareClient(factory, clock),
             GetFailureReason = () => follower.FailureReason,
         };
         follower.TrySwitchClient = connection.TrySwitchTo;
@@ -98,7 +106,6 @@ internal sealed partial class RedisConnection
             ConfiguredEndPoints = ClientOptions.FormatEndPoints(factory.Options),
             HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.TrySwitchTo(multiplexer), clock, logger),
             RoleCheck = new RoleCheck(() => connection.SearchForPrimary(), clock),
-            Spare = new SpareClient(factory, clock),
             FirstSockets = factory.FirstSockets,
             GetFailureReason = () => factory.FailureReason,
         };
