@@ -64,6 +64,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         if (credentials.CanChange)
             serverOptions = await GetOptionsWithCredentialsAsync().ConfigureAwait(false);
 
+        await HandshakeWarmUp.WaitAsync();
         var hasSentinelLogin = ClientOptions.IsForSentinel(options) && SentinelLogin.IsSet(serverOptions);
         if (!hasSentinelLogin)
             return await ConnectWithAsync(serverOptions, attempts).ConfigureAwait(false);
