@@ -9,6 +9,8 @@ namespace RedisLocking.Repository.Tests.Guide;
 [Tier.System]
 public sealed partial class ExampleTests : IDisposable
 {
+    private const string TutorialFolder = "docs/tutorial";
+
     // On a busy machine, the first call of a new process can exceed the default deadline.
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(10);
 
@@ -43,8 +45,9 @@ public sealed partial class ExampleTests : IDisposable
 
         // Replace the page's fixed ports for Redis and the two application instances, so that pages can run in parallel.
         var ports = new Dictionary<string, int> { ["6379"] = redis.Port, ["5001"] = LoopbackPort.Pick(), ["5002"] = LoopbackPort.Pick() };
-        var walkthrough = Walkthrough.Parse(Port().Replace(RepositoryFiles.Read(page), port => $"{ports[port.Value]}"), usesPowerShell);
+        var walkthrough = Walkthrough.Parse(ReadWithPorts(page, ports), usesPowerShell);
         walkthrough.Output.ShouldNotBeEmpty();
+        await CopyTutorialScriptsAsync(ports);
         foreach (var (index, program) in walkthrough.Programs.Index())
             ProgramText.Build(WithLongDeadline(program), _folder.CreateSubdirectory($"{index}").FullName).ShouldBeEmpty();
 
@@ -53,6 +56,14 @@ public sealed partial class ExampleTests : IDisposable
         NormalizeTimes(output).ShouldBe(NormalizeTimes(walkthrough.Output));
         if (PagesWithoutFaults.Contains(page))
             ConsoleLog.FindLibraryWarnings(await File.ReadAllTextAsync(Path.Combine(_folder.FullName, "server.log"))).ShouldBeEmpty();
+    }
+
+    // Getting started loads these scripts by their path in the repository.
+    private async Task CopyTutorialScriptsAsync(Dictionary<string, int> ports)
+    {
+        _folder.CreateSubdirectory(TutorialFolder);
+        foreach (var script in RepositoryFiles.Find(TutorialFolder, "*"))
+            await File.WriteAllTextAsync(Path.Combine(_folder.FullName, script), ReadWithPorts(script, ports));
     }
 
     private async Task<string> RunPowerShellAsync(string script)
@@ -76,6 +87,9 @@ public sealed partial class ExampleTests : IDisposable
         var (_, output) = await CommandLine.TryRunAsync(_folder.FullName, "env -u ConnectionStrings__Redis -u A -u B bash page.sh", environment);
         return output;
     }
+
+    private static string ReadWithPorts(string path, Dictionary<string, int> ports) =>
+        Port().Replace(RepositoryFiles.Read(path), port => $"{ports[port.Value]}");
 
     private static string WithLongDeadline(string program) =>
         program.Replace("new RedisLockOptions {", $"new RedisLockOptions {{ OperationDeadline = TimeSpan.FromSeconds({LongDeadline.TotalSeconds}),");
