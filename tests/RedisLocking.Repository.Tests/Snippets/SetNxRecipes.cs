@@ -18,7 +18,6 @@ public sealed class SetNxRecipes(ILockProvider locks, IDatabase database)
 
     public async Task<bool> TryRunWithLockTakeAsync(string key, TimeSpan expiry, Func<Task> work)
     {
-        #region set-nx-before
         var owner = Guid.NewGuid().ToString();
         if (!await database.LockTakeAsync(key, owner, expiry))
             return false;
@@ -32,7 +31,6 @@ public sealed class SetNxRecipes(ILockProvider locks, IDatabase database)
         {
             await database.LockReleaseAsync(key, owner);
         }
-        #endregion
     }
 
     public async Task<bool> TryRunAsync(string key, TimeSpan expiry, Func<CancellationToken, Task> work)
