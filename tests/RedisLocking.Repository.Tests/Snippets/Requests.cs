@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>Contains the snippets for docs/web/mediatr.md.</summary>
+/// <summary>Contains the snippets for docs/web/mediatr.md and its details page.</summary>
 internal static class Requests
 {
     public static void Add(IServiceCollection services)
@@ -13,7 +13,7 @@ internal static class Requests
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>()
             .AddLocking()
             .AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));   // Replaces AddRequestPostProcessor.
-        services.AddTransient<IRequestPostProcessor<RegisterUser, Guid?>, SaveUser>();
+        services.AddTransient<IRequestPostProcessor<RegisterUser, bool>, SaveUser>();
         #endregion
 
         #region mediatr-policies
@@ -26,7 +26,7 @@ internal static class Requests
     }
 
     [Locked("register:{UserName|trim|lower}")]
-    public sealed record RegisterUser(string UserName) : IRequest<Guid?>;
+    public sealed record RegisterUser(string UserName) : IRequest<bool>;
 
     #region mediatr-said
     [Locked(Policy = "patient")]
@@ -62,9 +62,9 @@ internal static class Requests
         }
     }
 
-    public sealed class SaveUser(IUsers users) : IRequestPostProcessor<RegisterUser, Guid?>
+    public sealed class SaveUser(IUsers users) : IRequestPostProcessor<RegisterUser, bool>
     {
-        public Task Process(RegisterUser request, Guid? response, CancellationToken cancellationToken) => users.SaveAsync(cancellationToken);
+        public Task Process(RegisterUser request, bool response, CancellationToken cancellationToken) => users.SaveAsync(cancellationToken);
     }
 
     public interface IResult<TSelf>

@@ -3,10 +3,8 @@ using RedisLocking;
 
 namespace LayeredShop.Application;
 
-#region layered-command
 [Locked("register:{Email|trim|lower}"), Fenced]
 public sealed record RegisterUser(string Email) : IRequest<User?>;
-#endregion
 
 public sealed class RegisterUserHandler(IUserRepository users) : IRequestHandler<RegisterUser, User?>
 {
