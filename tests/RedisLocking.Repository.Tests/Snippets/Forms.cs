@@ -1,6 +1,4 @@
 using MediatR;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
@@ -11,13 +9,6 @@ internal static class Forms
     {
         #region after-commit
         await afterCommit.RunAsync(() => emails.SendWelcomeAsync(address));
-        #endregion
-    }
-
-    public static void RequestId(WebApplication app)
-    {
-        #region idempotency-key
-        app.MapPost("/orders", [Idempotent(Key = "{header:x-requestid}")] () => Results.Created());
         #endregion
     }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>Contains the snippets for docs/web/idempotency.md.</summary>
+/// <summary>Contains the snippets for docs/web/idempotency.md and its details page.</summary>
 internal static class Idempotency
 {
     public static void Map(WebApplication app)
@@ -23,12 +23,6 @@ internal static class Idempotency
         #region idempotency-policies
         builder.Services.Configure<IdempotencyOptions>(options =>
             options.AddPolicy("payments", options.DefaultPolicy with { KeepFor = TimeSpan.FromDays(7) }));
-        #endregion
-
-        var app = builder.Build();
-
-        #region idempotency-named-policy
-        app.MapPost("/payments", [Idempotent(Policy = "payments")] () => Results.Created());
         #endregion
     }
 
