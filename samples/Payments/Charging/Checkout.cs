@@ -5,7 +5,6 @@ namespace Payments.Charging;
 
 /// <summary>Charges an order once. Call its methods through <see cref="OrderLock"/>.</summary>
 /// <remarks>The methods take no cancellation token, because canceling wouldn't undo a charge.</remarks>
-#region payment-checkout
 public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvider time, ILogger<Checkout> logger)
 {
     // Much shorter than the time for which the provider retains an idempotency key.
@@ -16,6 +15,7 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
 
     private DateTime Now => time.GetUtcNow().UtcDateTime;
 
+    #region payment-checkout
     public async Task PayAsync(Order order, string paymentMethod)
     {
         // A previous attempt might have charged a card, so it needs a result before another one starts.
@@ -40,6 +40,7 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
         await db.SaveChangesAsync();
         await ChargeAsync(order, attempt);
     }
+    #endregion
 
     // Looks up the result of the open attempt, without charging.
     public async Task ReconcileAsync(Order order)
@@ -114,4 +115,3 @@ public sealed class Checkout(OrdersDb db, IPaymentProvider provider, TimeProvide
         logger.LogWarning("Refunded the late charge {ChargeId} of order {OrderId}.", charge.Id, charge.OrderId);
     }
 }
-#endregion

@@ -52,7 +52,6 @@ public static class PaymentEndpoints
         static IResult UnknownOutcome() => Results.Problem("The payment has no result yet. Try again.", statusCode: 503);
     }
 
-    #region payment-webhook
     private static async Task<IResult> ReceiveWebhookAsync(
         HttpRequest request, IPaymentProvider provider,
         OrdersDb db, OrderLock orderLock, Checkout checkout, ILogger<Checkout> logger, CancellationToken ct)
@@ -72,5 +71,4 @@ public static class PaymentEndpoints
             logger.LogWarning("Ignored the charge {ChargeId}, whose attempt is unknown.", charge.Id);
         return Results.Ok();
     }
-    #endregion
 }

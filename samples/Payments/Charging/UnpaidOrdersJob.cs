@@ -42,7 +42,6 @@ public sealed class UnpaidOrderCheck(OrdersDb db, OrderLock orderLock, Checkout 
 
     public Task RunAsync(Guid orderId, CancellationToken cancellationToken) => orderLock.RunAsync(orderId, ReconcileOrExpireAsync, cancellationToken);
 
-    #region payment-expiry
     private async Task ReconcileOrExpireAsync(Order order)
     {
         await checkout.ReconcileAsync(order);
@@ -66,5 +65,4 @@ public sealed class UnpaidOrderCheck(OrdersDb db, OrderLock orderLock, Checkout 
         await db.Products.Where(p => p.Id == order.ProductId).ExecuteUpdateAsync(set => set.SetProperty(p => p.Stock, p => p.Stock + 1));
         await transaction.CommitAsync();
     }
-    #endregion
 }
