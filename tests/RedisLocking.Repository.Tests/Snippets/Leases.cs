@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/locks/locks.md.</summary>
+/// <summary>The code of docs/locks/locks.md and its details page.</summary>
 internal static class Leases
 {
     public static async Task HoldAsync(ILockLease lease)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code for startup work and synchronous callers in docs/locks/locks.md.</summary>
+/// <summary>The code for startup work and synchronous callers in docs/locks/locks.md and its details page.</summary>
 internal static class LockRecipes
 {
     public static async Task MigrateAsync(WebApplicationBuilder builder)

@@ -1,6 +1,6 @@
 namespace RedisLocking.Outage.Tests.Oracle;
 
-/// <summary>Specifies when a step may report that Redis is unavailable. The exceptions are documented in <c>docs/locks/failures.md</c>.</summary>
+/// <summary>Specifies when a step may report that Redis is unavailable. The exceptions are documented in <c>docs/locks/failures-details.md</c>.</summary>
 internal enum StepKind
 {
     /// <summary>The step must succeed despite any fault.</summary>
