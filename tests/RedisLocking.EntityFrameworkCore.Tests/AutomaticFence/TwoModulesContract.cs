@@ -64,7 +64,7 @@ public abstract class TwoModulesContract(Databases databases, Provider provider)
         await StockShouldBeAsync(hasNewerHolder ? 99 : 90);
     }
 
-    // Follows the example in docs/fencing/ef-core.md.
+    // Follows the example in docs/fencing/ef-core-details.md.
     protected async Task SaveInBothModulesAsync(ModuleDb module, Func<Task> betweenSaves)
     {
         module.Database.SetDbConnection(Db.Database.GetDbConnection());

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>Contains the snippets for docs/fencing/ef-core.md.</summary>
+/// <summary>Contains the snippets for docs/fencing/ef-core.md and its details page.</summary>
 internal static class MultipleContexts
 {
     public static void AddReadContext(WebApplicationBuilder builder)
