@@ -5,6 +5,7 @@ using Amazon.Runtime.Signing;
 using Azure.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
@@ -19,8 +20,25 @@ internal static class Credentials
         builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;
+            client.Protocol = RedisProtocol.Resp3;
+            client.SharedSubscriptionConnection = true;   // Omit this line if your client version lacks the property.
             return Task.CompletedTask;
         });
+        #endregion
+    }
+
+    public static void UseAspireCredentials(IHostApplicationBuilder builder)
+    {
+        #region aspire-credentials
+        builder.AddRedisLocks("cache");
+        builder.Services.AddOptions<RedisLockOptions>().Configure<IOptionsMonitor<ConfigurationOptions>>((options, aspire) =>
+            options.ConfigureClient = (client, _) =>
+            {
+                client.Defaults = aspire.CurrentValue.Defaults;
+                client.Protocol = RedisProtocol.Resp3;
+                client.SharedSubscriptionConnection = true;
+                return Task.CompletedTask;
+            });
         #endregion
     }
 
