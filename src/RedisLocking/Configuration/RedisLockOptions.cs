@@ -17,8 +17,9 @@ public sealed class RedisLockOptions : IRedisOptions
     /// For a Redis Cluster, list some of its nodes.
     /// </summary>
     /// <value>
-    /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else <c>ConnectionStrings:Redis</c> from its
-    /// configuration.
+    /// The default is null, which makes <c>AddRedisLocks</c> require <c>ConnectionStrings:Redis</c>, or the connection string that its
+    /// <c>connectionName</c> specifies. With <c>connectionName: null</c> or another registration method, the provider uses the registered
+    /// <c>IConnectionMultiplexer</c>, or else <c>ConnectionStrings:Redis</c>.
     /// </value>
     /// <remarks>
     /// <para>If a connection is passed in, only <see cref="ReplicaAcks"/> uses this string.</para>
