@@ -5,6 +5,7 @@ using RedisLocking.TestWorker.Campaign;
 using RedisLocking.TestWorker.Elections;
 using RedisLocking.TestWorker.Jobs;
 using RedisLocking.TestWorker.Migration;
+using RedisLocking.TestWorker.Replies;
 using RedisLocking.TestWorker.Starvation;
 using StackExchange.Redis;
 
@@ -27,6 +28,7 @@ using StackExchange.Redis;
 // An election writes "leads TOKEN" and "resigned true|false".
 //
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
+// With "replies" as the second argument it receives replies while its thread pool is blocked: see Replies/ReplyWorker.cs.
 // With "migrate" as the second argument it acquires locks during a migration: see Migration/MigratingWorker.cs.
 // With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.
 // With "blocking" as the second argument it calls the adapters on every thread of its pool: see Migration/BlockingCallers.cs.
@@ -59,6 +61,12 @@ if (args is [var store, "job", var scheduler, var ahead, var first])
 if (args is [var servers, "blocking", var setup])
 {
     BlockingCallers.Run(servers, setup);
+    return;
+}
+
+if (args is [var proxy, "replies"])
+{
+    ReplyWorker.Run(proxy);
     return;
 }
 
