@@ -123,6 +123,20 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Synchronous_call_for_another_lock_does_not_start_the_MaxHold_of_an_undelivered_grant()
+    {
+        await ReceiveWhileBlockedAsync(["max-hold"]);
+
+        // The synchronous call looks for other work only while it waits for its reply.
+        _network.DelayToClient = TimeSpan.FromMilliseconds(50);
+        (await _process.TryAcquireSynchronouslyAsync("other")).ShouldBe("ok");
+
+        await UnblockAfterAsync(BeyondDeadline);
+
+        (await _process.GetOutcomeAsync("max-hold")).ShouldStartWith(nameof(LockUnavailableException));
+    }
+
+    [Fact]
     public async Task Many_undelivered_releases_drop_no_log_entry()
     {
         await _process.CallAsync("many-mutexes", "item");
