@@ -37,9 +37,6 @@ internal sealed partial class BlockedThread
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
-    /// <summary>Queues the work to the thread pool. If a thread is blocked in a synchronous call before the pool runs the work, that thread runs it.</summary>
-    public static void PostToAny(SendOrPostCallback callback, object state) => Shared.Post(callback, state);
-
     /// <summary>
     /// Collects the continuations that the current thread would otherwise queue to the thread pool, and passes them to the blocked threads when the result
     /// is disposed. This is needed because the current thread might be the last available thread pool thread.

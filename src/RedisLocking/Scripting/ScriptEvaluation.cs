@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -13,7 +14,8 @@ internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultip
     /// <inheritdoc cref="ReceiveAsync"/>
     public Task<RedisResult> SendAsync(TimeSpan deadline, RedisCall? call = null)
     {
-        var onReader = runner.ReceivesOnReader;
+        // A blocked thread receives its replies itself, and an application-managed client might read on the thread pool.
+        var onReader = runner.Connection.OwnsClient && BlockedThread.Current is null;
         var received = ReceiveAsync(onReader, deadline, call).AsTask();
         if (!onReader)
             return received;

@@ -23,12 +23,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     public MonotonicClock Clock => clock;
 
-    /// <summary>
-    /// Gets a value indicating whether the reply to a call from the current thread is received on the client's reader thread, so that its deadline doesn't
-    /// depend on the thread pool. A <see cref="BlockedThread"/> receives its replies itself, and an application-managed client might read on the pool.
-    /// </summary>
-    public bool ReceivesOnReader => connection.OwnsClient && (TimeCritical.IsActive || BlockedThread.Current is null);
-
     /// <summary>Gets the scheduler for the calls that callers wait for.</summary>
     public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxDispatchesInFlight);
 

@@ -49,7 +49,10 @@ internal sealed class BusyProcess(WorkerProcess worker) : IAsyncDisposable
     }
 
     /// <summary>Tries to acquire a mutex through a synchronous adapter, on the only thread pool thread that isn't blocked.</summary>
-    public Task<string> TryAcquireSynchronouslyAsync(string name) => QueryAsync($"try-synchronously {name}");
+    /// <param name="name">The lock name.</param>
+    /// <param name="elapsed">The time by which the clock advances while the call waits.</param>
+    public Task<string> TryAcquireSynchronouslyAsync(string name, TimeSpan elapsed = default) =>
+        QueryAsync($"try-synchronously {name} {(int)elapsed.TotalMilliseconds}");
 
     public async Task<bool> IsLostAsync(string name) => await QueryAsync($"check {name}") == "lost";
 

@@ -8,6 +8,7 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
 {
     // The worker's OperationDeadline is 2 s, and its leases are first renewed after 10 s.
     private static readonly TimeSpan BeyondDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan JustAfterDeadline = TimeSpan.FromSeconds(2.2);
 
     // Unless a test needs other names, each call uses its own name as the lock name or key.
     private static readonly string[] Acquisitions = ["mutex", "permit", "read-lock", "multiple-locks"];
@@ -100,14 +101,11 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Synchronous_call_on_the_last_thread_completes_behind_an_undelivered_grant()
+    public async Task Synchronous_call_on_the_last_thread_fails_at_the_deadline_of_an_undelivered_grant()
     {
         await ReceiveWhileBlockedAsync("mutex", ["order"]);
 
-        (await _process.TryAcquireSynchronouslyAsync("order")).ShouldBe("conflict");
-
-        await _process.UnblockPoolAsync();
-        await _process.ShouldSucceedAsync("order");
+        (await _process.TryAcquireSynchronouslyAsync("order", JustAfterDeadline)).ShouldBe(nameof(LockUnavailableException));
     }
 
     [Fact]
@@ -116,10 +114,7 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
         await _process.CallAsync("mutex", "order");
         await ReceiveWhileBlockedAsync("release", ["order"]);
 
-        (await _process.TryAcquireSynchronouslyAsync("order")).ShouldBe("ok");
-
-        await _process.UnblockPoolAsync();
-        await _process.ShouldSucceedAsync("order");
+        (await _process.TryAcquireSynchronouslyAsync("order", JustAfterDeadline)).ShouldBe("ok");
     }
 
     [Fact]
@@ -127,7 +122,7 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     {
         await ReceiveWhileBlockedAsync(["max-hold"]);
 
-        // The synchronous call looks for other work only while it waits for its reply.
+        // A synchronous call can run other work only while it waits for its reply.
         _network.DelayToClient = TimeSpan.FromMilliseconds(50);
         (await _process.TryAcquireSynchronouslyAsync("other")).ShouldBe("ok");
 

@@ -113,7 +113,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         }
     }
 
-    /// <summary>Removes a batch whose reply has arrived. Returns false if the batch was already abandoned.</summary>
+    /// <summary>Removes a batch whose reply has arrived from its dispatch. Returns false if the batch was already abandoned.</summary>
     /// <param name="completed">The batch.</param>
     /// <param name="next">The batches to send now, or null.</param>
     /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
@@ -127,9 +127,19 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             var now = clock.Now;
             var isSlow = now - completed.Dispatch!.SentAt > 2 * MaxDelay;
             _consecutiveSlowReplies = isSlow ? Math.Min(_consecutiveSlowReplies + 1, SlowReplyThreshold) : 0;
-            Remove_NeedsGate(completed);
+            RemoveFromDispatch_NeedsGate(completed);
             next = TakeNext_NeedsGate(now, ref late);
             return true;
+        }
+    }
+
+    /// <summary>Stops tracking a batch whose reply is about to be delivered. Returns false if the batch was abandoned instead.</summary>
+    public bool TryBeginDelivery(ScriptBatch batch)
+    {
+        lock (_gate)
+        {
+            batch.Pending.Remove(batch);
+            return !batch.IsAbandoned;
         }
     }
 
@@ -146,7 +156,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             if (abandoned is not null)
             {
                 foreach (var batch in abandoned)
-                    Remove_NeedsGate(batch);
+                {
+                    pending.Remove(batch);
+                    RemoveFromDispatch_NeedsGate(batch);
+                }
             }
 
             var next = TakeNext_NeedsGate(now, ref late);
@@ -165,7 +178,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     /// <summary>Creates the next dispatch if one is due. Returns its first batch, or null if there's nothing to send now.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
-    /// <param name="takesAll">Whether to dispatch all queued calls, regardless of the limits.</param>
+    /// <param name="takesAll">Whether to dispatch all queued calls, regardless of the limits, because a blocked thread is waiting.</param>
     private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late, bool takesAll = false)
     {
         if (_scriptsWithQueuedCalls.Count == 0)
@@ -185,6 +198,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 var batch = pending.TakeNext(now, ref late);
                 if (batch is null)
                     break;
+                batch.HasBlockedCaller = takesAll;
                 dispatch.Add(batch);
             }
         }
@@ -198,10 +212,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         return next;
     }
 
-    private void Remove_NeedsGate(ScriptBatch batch)
+    private void RemoveFromDispatch_NeedsGate(ScriptBatch batch)
     {
-        batch.Pending.Remove(batch);
-        var dispatch = batch.Dispatch!;
+        if (batch.Dispatch is not { } dispatch)
+            return;
         var wasLastBatch = dispatch.Remove(batch);
         if (!wasLastBatch)
             return;

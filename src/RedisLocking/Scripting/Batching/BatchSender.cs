@@ -23,6 +23,12 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     // The first attempts and the timeouts of renewals and of blocked threads must not depend on the thread pool.
     private bool CanUseThreadPool => !script.RunsInBackground && BlockedThread.Current is null;
 
+    /// <summary>
+    /// Determines whether the reply to a batch is received on the client's reader thread, so that its timeout doesn't depend on the thread pool. A blocked
+    /// thread receives its replies itself, and an application-managed client might read on the pool.
+    /// </summary>
+    public bool IsReceivedOnReader(ScriptBatch batch) => script.RunsInBackground || (runner.Connection.OwnsClient && !batch.HasBlockedCaller);
+
     /// <summary>Sends a batch. Returns the reply, or the failure that the runner has reported. Other errors are thrown.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="hasTimer">Whether the caller enforces the deadline of the batch. If not, the runner sends the batch and enforces it.</param>
@@ -43,7 +49,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             batch.IsSent = true;
             try
             {
-                var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id, runner.ReceivesOnReader).ConfigureAwait(false);
+                var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id, IsReceivedOnReader(batch)).ConfigureAwait(false);
                 if (isDeleted)
                 {
                     runner.OnReplyReceived(batch.FirstLock);
@@ -79,7 +85,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             if (script.RunsInBackground && runner.Connection.Spare is { } spare)
                 reply = await new ReplyAwaitable(SendHedgedAsync(multiplexer, spare, batch), onReader: true);
             else
-                reply = await EvaluateAsync(multiplexer, batch.Keys, batch.Arguments, batch.Deadline).ConfigureAwait(false);
+                reply = await EvaluateAsync(multiplexer, batch).ConfigureAwait(false);
             runner.OnReplyReceived(batch.FirstLock);
             return new(reply);
         }
@@ -142,11 +148,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.CreateSlotsChanged();
     }
 
-    private ValueTask<RedisResult> EvaluateAsync(IConnectionMultiplexer client, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
-    {
-        var onReader = script.RunsInBackground || runner.ReceivesOnReader;
-        return new ScriptEvaluation(runner, client, script.Script, keys, arguments).ReceiveAsync(onReader, deadline);
-    }
+    private ValueTask<RedisResult> EvaluateAsync(IConnectionMultiplexer client, ScriptBatch batch) =>
+        new ScriptEvaluation(runner, client, script.Script, batch.Keys, batch.Arguments).ReceiveAsync(IsReceivedOnReader(batch), batch.Deadline);
 
     /// <summary>Sends a background call. If its reply is delayed, the call is also sent through the spare client.</summary>
     private Task<RedisResult> SendHedgedAsync(IConnectionMultiplexer mainClient, SpareClient spare, ScriptBatch batch)
@@ -157,6 +160,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var deadline = batch.Deadline;
         return HedgedCall.RunAsync(Send(mainClient), spare, Send, runner.Clock, deadline);
 
-        Task<RedisResult> Send(IConnectionMultiplexer client) => EvaluateAsync(client, keys, arguments, deadline).AsTask();
+        Task<RedisResult> Send(IConnectionMultiplexer client) =>
+            new ScriptEvaluation(runner, client, script.Script, keys, arguments).ReceiveAsync(onReader: true, deadline).AsTask();
     }
 }

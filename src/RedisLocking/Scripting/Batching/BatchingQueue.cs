@@ -15,7 +15,7 @@ namespace RedisLocking.Scripting;
 /// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one
 /// timer is enough. A batch that times out is abandoned, which makes room for the next one. A late reply to such a batch can safely be ignored,
 /// because the code that created each lease ID is responsible for removing it from Redis. A reply is <em>received</em> as soon as the client has read
-/// it, which stops the timeout and makes room for the next batch. It's then <em>delivered</em> to its calls, which can wait for a thread for any time.
+/// it, which makes room for the next batch. It's then <em>delivered</em> to its calls, which can wait for a thread beyond the deadline.
 /// </remarks>
 internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {
@@ -202,7 +202,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         StartAll(next);
 
         // Delivery logs, and starts the hold time of a lease, so it must wait until a thread is free to run the caller.
-        var isOnReader = TimeCritical.IsActive && _runner.Connection.OwnsClient;
+        var isOnReader = TimeCritical.IsActive && _sender.IsReceivedOnReader(batch);
         if (isOnReader && !_script.RunsInBackground)
             batch.DeliverLater(result);
         else
@@ -227,6 +227,9 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
     public void DeliverReplies(ScriptBatch batch, CallResult<byte[]?> result)
     {
+        if (!_scheduler.TryBeginDelivery(batch))
+            return;
+
         var failure = result.Failure;
         if (failure is null && !batch.IsValidReply(result.GetReply()))
             failure = new StoreFailure($"Redis returned an unexpected reply to {_script.Script.Name}", mayHaveRun: true, innerException: null);

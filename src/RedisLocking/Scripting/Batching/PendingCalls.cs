@@ -1,11 +1,12 @@
 using RedisLocking.Connections;
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Tracks the calls to one script that are waiting to be sent, and its batches that are in flight. The lock of the <see cref="BatchScheduler"/> guards
-/// all mutable state. A dispatch is a group of batches that are sent together.
+/// Tracks the calls to one script that are waiting to be sent, and its batches whose replies haven't been delivered. The lock of the
+/// <see cref="BatchScheduler"/> guards all mutable state. A dispatch is a group of batches that are sent together.
 /// </summary>
 internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, ClusterDetection cluster, TimingWheel wheel)
 {
@@ -64,7 +65,9 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     {
         foreach (var batch in _inFlight)
         {
-            if (GetAbandonTime(batch) > now)
+            // A reply can wait for the thread pool for any time. However, a blocked thread might depend on it while it occupies the pool's last thread.
+            var keepsWaitingForThread = batch.Dispatch is null && BlockedThread.Current is null;
+            if (keepsWaitingForThread || GetAbandonTime(batch) > now)
                 continue;
             batch.IsAbandoned = true;
             abandoned ??= [];
@@ -74,7 +77,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         _waiting.TakeLate(now, ref late);
     }
 
-    /// <summary>Removes a completed or abandoned batch.</summary>
+    /// <summary>Removes a delivered or abandoned batch.</summary>
     public void Remove(ScriptBatch batch) => _inFlight.Remove(batch);
 
     /// <summary>Returns a batch to the pool.</summary>

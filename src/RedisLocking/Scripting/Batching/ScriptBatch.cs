@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using RedisLocking.Availability;
-using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -10,7 +9,7 @@ namespace RedisLocking.Scripting;
 /// Represents the requests for individual locks (calls) that are combined into one run of a script, and the arrays for their keys and arguments. The
 /// batches that are sent together form a dispatch. Batches are pooled.
 /// </summary>
-internal sealed class ScriptBatch
+internal sealed class ScriptBatch : IThreadPoolWorkItem
 {
     private readonly BatchedScript _script;
     private readonly BatchedCall[] _calls;
@@ -58,8 +57,11 @@ internal sealed class ScriptBatch
     /// <summary>Gets the callback for the reply. The delegate is created once, because batches are pooled.</summary>
     public Action OnCompleted { get; }
 
-    /// <summary>Gets or sets the dispatch that the batch was sent in. Null after the batch has completed.</summary>
+    /// <summary>Gets or sets the dispatch that the batch was sent in. Null after its reply was received or it was abandoned.</summary>
     public BatchScheduler.Dispatch? Dispatch { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether the batch was dispatched for a thread that is blocked in a synchronous call.</summary>
+    public bool HasBlockedCaller { get; set; }
 
     /// <summary>Gets or sets the next batch in the same dispatch.</summary>
     public ScriptBatch? Next { get; set; }
@@ -164,15 +166,12 @@ internal sealed class ScriptBatch
         return hasValidCount && hasValidSuffix;
     }
 
-    /// <summary>
-    /// Delivers a result on the thread pool, in the current execution context. A <see cref="BlockedThread"/> can deliver it too, because it might be
-    /// waiting for the same lock while it occupies the last thread of the pool.
-    /// </summary>
+    /// <summary>Delivers a result on the thread pool, in the current execution context.</summary>
     public void DeliverLater(CallResult<byte[]?> result)
     {
         _result = result;
         _context = ExecutionContext.Capture();
-        BlockedThread.PostToAny(static batch => ((ScriptBatch)batch!).DeliverInContext(), this);
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>
@@ -230,7 +229,7 @@ internal sealed class ScriptBatch
         Count = 0;
     }
 
-    private void DeliverInContext()
+    void IThreadPoolWorkItem.Execute()
     {
         if (_context is null)
             Deliver();

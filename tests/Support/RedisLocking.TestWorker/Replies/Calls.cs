@@ -43,8 +43,15 @@ internal sealed class Calls
 
     public string TryAcquireSynchronously(string name)
     {
-        using var handle = new DistributedSynchronizationProvider(_locks).TryAcquireLock(name);
-        return handle is null ? "conflict" : "ok";
+        try
+        {
+            using var handle = new DistributedSynchronizationProvider(_locks).TryAcquireLock(name);
+            return handle is null ? "conflict" : "ok";
+        }
+        catch (LockUnavailableException)
+        {
+            return nameof(LockUnavailableException);
+        }
     }
 
     private static IEnumerable<string> GetNames(string prefix, int count) => Enumerable.Range(0, count).Select(index => $"{prefix}:{index}");

@@ -26,13 +26,27 @@ internal sealed class OccupiedPool : IDisposable
     }
 
     /// <summary>Runs the action on one of the occupied threads, which thereby acts as the last free thread of the pool.</summary>
-    public void Run(Action action)
+    /// <param name="action">The action.</param>
+    /// <param name="onBlocked">Called on the current thread when the action has blocked its thread.</param>
+    public void Run(Action action, Action onBlocked)
     {
-        var task = new Task(action);
+        var started = new TaskCompletionSource<Thread>();
+        var task = new Task(() =>
+        {
+            started.SetResult(Thread.CurrentThread);
+            action();
+        });
         _work.Add(task);
+
+        // The thread also blocks after the action, when it waits for more work.
+        var thread = started.Task.Result;
+        SpinWait.SpinUntil(() => thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+        onBlocked();
         if (!task.Wait(TestTimeouts.EventTimeout))
             throw new TimeoutException("The action needs another thread pool thread.");
     }
+
+    public void Run(Action action) => Run(action, onBlocked: static () => { });
 
     public void Dispose() => _work.CompleteAdding();
 

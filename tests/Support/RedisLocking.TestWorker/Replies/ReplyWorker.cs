@@ -48,9 +48,9 @@ internal static class ReplyWorker
                     pool!.Run(clock.FireDelayedTimers);
                     pool.Dispose();
                     break;
-                case ["try-synchronously", var name]:
+                case ["try-synchronously", var name, var time]:
                     var outcome = "";
-                    pool!.Run(() => outcome = calls.TryAcquireSynchronously(name));
+                    pool!.Run(() => outcome = calls.TryAcquireSynchronously(name), onBlocked: () => clock.Advance(ParseMilliseconds(time)));
                     return outcome;
                 case ["outcome", var name]:
                     return calls.WaitForOutcome(name);
