@@ -26,6 +26,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Gets the scheduler for the calls that callers wait for.</summary>
     public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxDispatchesInFlight);
 
+    public DeliveryQueue Deliveries { get; } = new();
+
     /// <summary>Gets the component that runs the scripts that must identify their server.</summary>
     public ServerIdentity Identity => LazyInitializer.EnsureInitialized(ref field, () => new ServerIdentity(this));
 

@@ -204,9 +204,15 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         // Delivery logs, and starts the hold time of a lease, so it must wait until a thread is free to run the caller.
         var isOnReader = TimeCritical.IsActive && _sender.IsReceivedOnReader(batch);
         if (isOnReader && !_script.RunsInBackground)
-            batch.DeliverLater(result);
+        {
+            batch.StoreResult(result);
+            _runner.Deliveries.Add(batch, _script.Script.IsRelease);
+        }
         else
+        {
             DeliverReplies(batch, result);
+        }
+
         return next;
     }
 

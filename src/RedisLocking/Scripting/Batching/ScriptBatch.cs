@@ -9,7 +9,7 @@ namespace RedisLocking.Scripting;
 /// Represents the requests for individual locks (calls) that are combined into one run of a script, and the arrays for their keys and arguments. The
 /// batches that are sent together form a dispatch. Batches are pooled.
 /// </summary>
-internal sealed class ScriptBatch : IThreadPoolWorkItem
+internal sealed class ScriptBatch
 {
     private readonly BatchedScript _script;
     private readonly BatchedCall[] _calls;
@@ -166,12 +166,19 @@ internal sealed class ScriptBatch : IThreadPoolWorkItem
         return hasValidCount && hasValidSuffix;
     }
 
-    /// <summary>Delivers a result on the thread pool, in the current execution context.</summary>
-    public void DeliverLater(CallResult<byte[]?> result)
+    /// <summary>Stores a result and the current execution context for <see cref="DeliverStoredResult"/>.</summary>
+    public void StoreResult(CallResult<byte[]?> result)
     {
         _result = result;
         _context = ExecutionContext.Capture();
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    public void DeliverStoredResult()
+    {
+        if (_context is null)
+            Deliver();
+        else
+            ExecutionContext.Run(_context, static batch => ((ScriptBatch)batch!).Deliver(), this);
     }
 
     /// <summary>
@@ -227,14 +234,6 @@ internal sealed class ScriptBatch : IThreadPoolWorkItem
         _context = null;
         Array.Clear(_calls, 0, Count);
         Count = 0;
-    }
-
-    void IThreadPoolWorkItem.Execute()
-    {
-        if (_context is null)
-            Deliver();
-        else
-            ExecutionContext.Run(_context, static batch => ((ScriptBatch)batch!).Deliver(), this);
     }
 
     private void Deliver() => Queue.DeliverReplies(this, _result);
