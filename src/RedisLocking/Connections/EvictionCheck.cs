@@ -37,6 +37,9 @@ internal sealed class EvictionCheck : IAsyncDisposable
         _check = new BackgroundCheck(CheckPrimariesAsync);
     }
 
+    /// <summary>Gets a value indicating whether a check is running. Tests wait until it's false.</summary>
+    public bool IsRunning => !_check.WaitUntilIdleAsync().IsCompleted;
+
     public void OnOpened(IConnectionMultiplexer client)
     {
         _client = client;

@@ -37,6 +37,9 @@ internal sealed class NativeDelete(KeySpace keys)
     /// <summary>Gets a value indicating whether the server has the command and the Redis user is allowed to send it.</summary>
     public bool IsAvailable => _command is not null;
 
+    /// <summary>Gets a value indicating whether a probe is due or running. Tests wait until it's false.</summary>
+    public bool IsProbePending => _needsProbe || _probeState == ProbeState.Running;
+
     /// <summary>Requests another probe, because the server might have changed.</summary>
     public void Invalidate() => _needsProbe = true;
 
