@@ -34,7 +34,9 @@ internal static class Providers
         return [.. keys.Texts.Select(key => key!).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Connects and loads the scripts, which can outlast a short deadline on a busy machine.</summary>
+    /// <summary>
+    /// Connects and loads the scripts, which can outlast a short deadline on a busy machine, and then waits for the <see cref="BackgroundProbes"/>.
+    /// </summary>
     /// <returns>The ID of the lease that was acquired and released.</returns>
     public static async Task<string> WarmUpAsync(this ILockProvider locks)
     {
@@ -46,6 +48,7 @@ internal static class Providers
                 return id is not null;
             },
             "the provider is connected");
+        await locks.UntilProbesCompleteAsync();
         return id!;
     }
 

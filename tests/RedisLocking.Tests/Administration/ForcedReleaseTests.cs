@@ -25,8 +25,6 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _administrator = DisposeAfterTest(await Peer.OpenAsync(Server));
         _peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2,
-            "both processes are subscribed to forced releases");
     }
 
     [Theory]

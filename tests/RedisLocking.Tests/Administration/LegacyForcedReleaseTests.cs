@@ -73,17 +73,11 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
     private static async Task PublishLegacyMessageAsync(RespConnection administrator, ILockLease lease) =>
         (await administrator.SendAsync("PUBLISH", Channel, $"v1 {lease.FencingToken.Value + 1} {Key}")).Number.ShouldBe(1);
 
-    private async Task<Peer> OpenAsync(int database)
-    {
-        var peer = await Peer.OpenAsync(
-            Server,
-            configure: options =>
-            {
-                options.ConnectionString += $",defaultDatabase={database}";
-                options.Ttl = Ttl;
-            });
-        await Eventually.BecomesTrueAsync(
-            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process is subscribed to forced releases");
-        return peer;
-    }
+    private Task<Peer> OpenAsync(int database) => Peer.OpenAsync(
+        Server,
+        configure: options =>
+        {
+            options.ConnectionString += $",defaultDatabase={database}";
+            options.Ttl = Ttl;
+        });
 }

@@ -23,6 +23,7 @@ public sealed class ClusterIsolationTests : IAsyncLifetime
         _affectedNode = await _cluster.GetPrimaryAsync(AffectedSlot);
         _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _cluster.ConnectionString }, _time);
         await _locks.AcquireAndReleaseAsync(AffectedLock).WithTestTimeout();
+        await _locks.UntilProbesCompleteAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using RedisLocking.Availability;
 using RedisLocking.Core.Locks.Idempotency;
-using RedisLocking.Tests.Connections;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 using RedisLocking.Waiting;
@@ -153,7 +152,6 @@ public sealed class OutageCostTests : DedicatedRedisTestBase
     {
         var time = new ManualTime();
         var peer = DisposeAfterTest(await Peer.OpenAsync(Server, time: time));
-        await peer.Locks.Scripts.Runner.Connection.UntilSpareReachesAsync(Server);
         await using var lease = await peer.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.CliAsync("CONFIG", "RESETSTAT");
         peer.Network.HoldReplies();

@@ -13,8 +13,7 @@ public sealed class ClosedClientTests
         await using var server = await RedisServer.StartAsync();
         var applicationClient = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
         var locks = new RedisLockProvider(applicationClient);
-        await using (await locks.Mutex("used").AcquireAsync(TimeSpan.FromSeconds(30)))
-            await UntilSubscribedAsync(server);
+        await locks.WarmUpAsync();
 
         await applicationClient.CloseAsync();
 
@@ -47,7 +46,7 @@ public sealed class ClosedClientTests
 
         // Read the initial state, so that the next read waits for a change.
         (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
-        await UntilSubscribedAsync(server);
+        await locks.UntilProbesCompleteAsync();
 
         var next = changes.MoveNextAsync().AsTask();
         await applicationClient.CloseAsync();
@@ -55,8 +54,4 @@ public sealed class ClosedClientTests
 
         (await Should.ThrowAsync<LockUnavailableException>(() => next.WithTestTimeout())).Message.ShouldContain("The provider was closed");
     }
-
-    private static Task UntilSubscribedAsync(RedisServer server) => Eventually.BecomesTrueAsync(
-        async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Texts.Any(),
-        "the provider is subscribed");
 }

@@ -30,9 +30,7 @@ public sealed class ConnectionLogTests
         {
             using var locks = new RedisLockProvider(
                 new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log);
-            await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
-            await Eventually.BecomesTrueAsync(
-                async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "the provider is subscribed");
+            await locks.WarmUpAsync();
             if (whileConnected is not null)
                 await whileConnected();
         }

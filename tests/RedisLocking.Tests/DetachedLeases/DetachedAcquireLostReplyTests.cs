@@ -24,7 +24,6 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Detached_acquire_whose_lost_reply_cannot_be_recovered_is_swept()
     {
-        await (await Peer.Locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 

@@ -20,8 +20,7 @@ public sealed class SecretTests
         {
             var lease = await locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             handle = await lease.DetachAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1,
-                "the process is subscribed to forced releases");
+            await locks.UntilProbesCompleteAsync();
             await using (var held = await locks.Attach(handle).HoldAsync().WithTestTimeout())
             {
                 // Force-release the lock, so that the loss is logged and the next renewal is rejected.

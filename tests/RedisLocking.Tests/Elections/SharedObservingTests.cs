@@ -25,6 +25,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = TestTimeouts.ServerCall }, _time, _log));
         await SetLeaderSilentlyAsync("a");
         await _locks.Election("billing").GetLeaderAsync().WithTestTimeout();
+        await _locks.UntilProbesCompleteAsync();
     }
 
     public override async ValueTask DisposeAsync()
@@ -55,8 +56,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             (await Task.WhenAll(observers.Select(ReadNextValueAsync))).ShouldAllBe(value => value == $"{round}");
         }
 
-        // Expect one or two reads for the new observers, one for each round, and one more if the client reports its second connection late.
-        (_proxy.ScriptCalls - callsBefore).ShouldBeInRange(7, 9);
+        // Expect one or two reads for the new observers, and one for each round.
+        (_proxy.ScriptCalls - callsBefore).ShouldBeInRange(7, 8);
         (await CountCallsAsync("subscribe")).ShouldBe(subscriptionsBefore);
     }
 

@@ -21,9 +21,9 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         _network = TcpProxy.Start(redis.Server.Port);
         _locks = Open(_network.Endpoint);
         _others = Open(redis.Server.ConnectionString);
+        await _locks.UntilProbesCompleteAsync();
 
-        // The first call detects that the server has no hash slots, and the second loads the script.
-        await _locks.Answers.FindAsync("none");
+        // This call loads the script.
         await (await TryAcquireAsync([], "first")).Lease!.DisposeAsync();
     }
 

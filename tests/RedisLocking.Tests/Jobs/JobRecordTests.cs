@@ -28,6 +28,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         var options = new RedisLockOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
         _locks = new RedisLockProvider(options, loggerFactory: _log);
+        await _locks.UntilProbesCompleteAsync();
     }
 
     public override async ValueTask DisposeAsync()

@@ -39,6 +39,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port, new SimulatedNativeDelete(command: null)));
         _locks = Open(inBackground: true);
+        await _locks.UntilProbesCompleteAsync();
     }
 
     public override async ValueTask DisposeAsync()

@@ -19,8 +19,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
                 options.Ttl = TimeSpan.FromHours(1);
                 options.OperationDeadline = TimeSpan.FromSeconds(8);
             }));
-        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero);
-        await warmUp.DisposeAsync();
+        await _locks.WarmUpAsync();
     }
 
     [Fact]

@@ -24,8 +24,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         _network = TcpProxy.Start(_servers.Primary.Port);
         _connection = await ConnectionMultiplexer.ConnectAsync(_servers.Primary.ConnectionString);
         _locks = Open(_network.Endpoint);
-        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await warmUp.DisposeAsync();
+        await _locks.WarmUpAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -97,7 +96,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task TryAcquire_during_acknowledgment_throws_when_the_acknowledgment_fails()
     {
         await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
-        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
+        await locks.WarmUpAsync();
         _servers.Replicas[0].Pause();
         var first = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, locks: locks);
         var second = locks.Mutex("order:42").TryAcquireAsync().AsTask();

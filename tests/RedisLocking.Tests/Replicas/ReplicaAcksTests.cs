@@ -178,8 +178,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Concurrent_acquisitions_share_WAIT_commands()
     {
         const int workers = 64, roundsPerWorker = 20;
-        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await warmUp.DisposeAsync();
+        await _locks.WarmUpAsync();
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(async worker =>
         {

@@ -35,7 +35,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Uncontended_lock_costs_one_script_and_one_native_delete(string command)
     {
         _delete.Command = command;
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var deletesBefore = _delete.Calls;
         var scriptCallsBefore = Network.ScriptCalls;
 
@@ -51,7 +51,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Native_delete_is_not_sent_to_a_server_that_does_not_support_it()
     {
         _delete.Command = null;
-        var locks = Open();
+        var locks = await OpenAsync();
 
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
@@ -66,14 +66,12 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Rejected_native_delete_is_tried_at_most_once_per_probe(string error)
     {
         _delete.Error = error;
-        var locks = Open();
-        await AcquireAndReleaseAsync(locks);
-        await Eventually.BecomesTrueAsync(() => _delete.Calls > 0, "the command was tried");
+        var locks = await OpenAsync();
 
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
 
-        _delete.Calls.ShouldBeLessThanOrEqualTo(_delete.CommandInfoCalls);
+        _delete.Calls.ShouldBeInRange(1, _delete.CommandInfoCalls);
     }
 
     [Theory]
@@ -83,7 +81,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [InlineData("TRYAGAIN Multiple keys request during rehashing of slot", 3)]
     public async Task Native_delete_is_disabled_only_after_a_permanent_error(string error, int expected)
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var deletesBefore = _delete.Calls;
         var probesBefore = _delete.CommandInfoCalls;
         _delete.Error = error;
@@ -158,7 +156,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Lock_with_waiters_is_handed_off_and_the_next_releases_skip_native_delete()
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
@@ -181,7 +179,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Lock_that_was_acquired_from_the_queue_skips_native_delete()
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
 
         // Acquire another lock to get the provider's ID, which is the fourth segment of a lease ID and identifies its wake channel.
@@ -204,7 +202,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Lock_with_a_long_hold_time_skips_native_delete()
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var deletesBefore = _delete.Calls;
         _time.Advance(TimeSpan.FromMilliseconds(50));
@@ -219,7 +217,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [InlineData("RPUSH")]
     public async Task Native_delete_of_a_lost_lease_deletes_nothing(string write)
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await redis.Server.CliAsync("DEL", Key);
         await redis.Server.CliAsync(write, Key, "v1/other/1/x/1");
@@ -235,7 +233,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Tier.System]
     public async Task Lost_reply_to_a_native_delete_is_reported_as_an_outage_rather_than_a_lost_lease()
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var cut = Network.CutAfterNextRequestContaining(DelexRequest);
 
@@ -248,7 +246,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Native_delete_is_used_for_session_locks_but_not_for_leaders_or_permits()
     {
-        var locks = await OpenUsingNativeDeleteAsync();
+        var locks = await OpenAsync();
         var deletesBefore = _delete.Calls;
 
         (await (await locks.Election("billing").CampaignAsync("first")).ResignAsync()).ShouldBeTrue();
@@ -269,8 +267,12 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(1));
         await locks.InitializeAsync();
+        await locks.UntilProbesCompleteAsync();
+        var deletesBefore = _delete.Calls;
 
-        await UntilNativeDeleteIsUsedAsync(locks);
+        await AcquireAndReleaseAsync(locks);
+
+        (_delete.Calls - deletesBefore).ShouldBe(1);
     }
 
     private async Task AcquireAndReleaseAsync(RedisLockProvider locks)
@@ -280,22 +282,12 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         (await redis.Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
-    private async Task<RedisLockProvider> OpenUsingNativeDeleteAsync()
+    private async Task<RedisLockProvider> OpenAsync()
     {
         var locks = Open();
-        await UntilNativeDeleteIsUsedAsync(locks);
+        await locks.WarmUpAsync();
         return locks;
     }
-
-    // The client reports its first connections as restored, which can repeat the probe. Each probe makes one trial call, so only
-    // the calls beyond the number of probes are releases.
-    private Task UntilNativeDeleteIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
-        async () =>
-        {
-            await AcquireAndReleaseAsync(locks);
-            return _delete.Calls > _delete.CommandInfoCalls + 3;
-        },
-        "releases use the command");
 
     private RedisLockProvider Open(Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {

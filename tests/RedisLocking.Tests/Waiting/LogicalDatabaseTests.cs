@@ -27,8 +27,6 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _staging = DisposeAfterTest(await OpenAsync(database: 1));
         _production = DisposeAfterTest(await OpenAsync(database: 2));
-        await Eventually.BecomesTrueAsync(
-            async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both are subscribed to forced releases");
     }
 
     [Fact]

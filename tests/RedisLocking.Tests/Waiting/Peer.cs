@@ -47,17 +47,8 @@ internal sealed class Peer : IAsyncDisposable
 
     public string WakeChannel { get; }
 
-    /// <summary>Opens a peer and waits until it's subscribed to its wake channel. Common scripts are preloaded, so their calls aren't resent.</summary>
+    /// <summary>Opens a peer and waits for its <see cref="BackgroundProbes"/>. Common scripts are preloaded, so their calls aren't resent.</summary>
     public static async Task<Peer> OpenAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
-    {
-        var peer = await OpenUnsubscribedAsync(server, prefix, configure, time);
-        await server.UntilSubscribedAsync(peer);
-        return peer;
-    }
-
-    /// <summary>Opens a peer without waiting for its subscription.</summary>
-    public static async Task<Peer> OpenUnsubscribedAsync(
-        RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         await using (var connection = await server.ConnectAsync())
         {
