@@ -37,6 +37,7 @@ public sealed class StuckClientTests
                 options.Ttl = TimeSpan.FromMinutes(2);
                 options.OperationDeadline = TimeSpan.FromSeconds(5);
             });
+        await locks.WarmUpAsync();
         var held = await locks.Mutex("held").AcquireAsync(TimeSpan.FromSeconds(30));
 
         network.FreezeConnections();

@@ -19,6 +19,7 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _locks = DisposeAfterTest(Providers.Open(_network.Endpoint, options => options.OperationDeadline = TimeSpan.FromSeconds(30)));
+        await _locks.UntilProbesCompleteAsync();
     }
 
     [Fact]

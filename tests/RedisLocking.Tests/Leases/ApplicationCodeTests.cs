@@ -140,14 +140,15 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     }
 
     /// <summary>Acquires the specified number of locks, and returns the <c>Lost</c> token of each lease.</summary>
-    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock)
+    private async Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock)
     {
+        await _locks.UntilProbesCompleteAsync();
         var acquisitions = Enumerable.Range(0, count).Select(async index =>
         {
             var lease = await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero);
             return lease.Lost;
         });
-        return Task.WhenAll(acquisitions).WithTestTimeout();
+        return await Task.WhenAll(acquisitions).WithTestTimeout();
     }
 
     // Timers fire on the thread that advances the clock, which would hang if they called application code.
