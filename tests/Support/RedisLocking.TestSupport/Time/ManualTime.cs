@@ -9,6 +9,7 @@ namespace RedisLocking.TestSupport;
 public sealed class ManualTime : TimeProvider
 {
     private static readonly TimeSpan SlowAdvanceStep = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan QuickAdvanceStep = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
     private readonly List<ManualTimer> _armed = [];
@@ -102,6 +103,18 @@ public sealed class ManualTime : TimeProvider
     {
         await AdvanceSlowlyUntilAsync((Task)task);
         return await task;
+    }
+
+    /// <summary>
+    /// Advances the clock at up to 20 times real time until the task completes. Use this method only if the test expects a timeout, because any
+    /// call in flight can miss its deadline.
+    /// </summary>
+    public async Task AdvanceQuicklyUntilAsync(Task task)
+    {
+        ArgumentNullException.ThrowIfNull(task);
+        while (await Task.WhenAny(task, Task.Delay(QuickAdvanceStep / 20)) != task)
+            Advance(QuickAdvanceStep);
+        await task;
     }
 
     /// <summary>Arms a timer, or disarms it if the due time is infinite.</summary>
