@@ -63,16 +63,24 @@ public sealed class LockMetricsTests : IAsyncLifetime
     [Fact]
     public async Task A_lost_lease_is_counted_once_with_its_reason()
     {
+        var ttl = TimeSpan.FromMinutes(3);
+        var time = new ManualTime();
+        using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _server.ConnectionString, Ttl = ttl }, time, meterFactory: _measured);
+        await locks.UntilProbesCompleteAsync();
+
         // Lose one lease for each reason: Redis rejects its renewal, MaxHold elapses, or it expires while Redis is paused.
-        var deleted = await _locks.Mutex("deleted").AcquireAsync(TimeSpan.Zero);
+        var deleted = await locks.Mutex("deleted").AcquireAsync(TimeSpan.Zero);
         await _server.CliAsync("DEL", "locks:{deleted}");
-        await deleted.UntilLostAsync(TimeSpan.FromSeconds(20));
+        time.Advance(ttl / 3);
+        await time.AdvanceSlowlyUntilAsync(deleted.Lost.WaitForCancellationAsync());
         await deleted.ReleaseAsync();
-        var hung = await _locks.Mutex("hung", new LeaseOptions { MaxHold = TimeSpan.FromMilliseconds(700) }).AcquireAsync(TimeSpan.Zero);
-        await hung.UntilLostAsync(TimeSpan.FromSeconds(20));
-        var stopped = await _locks.Mutex("stopped").AcquireAsync(TimeSpan.Zero);
+        var hung = await locks.Mutex("hung", new LeaseOptions { MaxHold = TimeSpan.FromMilliseconds(700) }).AcquireAsync(TimeSpan.Zero);
+        time.Advance(TimeSpan.FromSeconds(1));
+        await hung.Lost.WaitForCancellationAsync();
+        var stopped = await locks.Mutex("stopped").AcquireAsync(TimeSpan.Zero);
         _server.Pause();
-        await stopped.UntilLostAsync(TimeSpan.FromSeconds(20));
+        time.Advance(ttl);
+        await stopped.Lost.WaitForCancellationAsync();
         _server.Resume();
 
         // The holder is notified before the loss is counted.

@@ -1,4 +1,5 @@
 using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
@@ -15,17 +16,12 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     [Tier.System]
     public async Task Message_handling_completes_before_Redis_receives_the_release()
     {
-        await using var network = TcpProxy.Start(redis.Server.Port);
-        await using var locks = Providers.Open(network.Endpoint, options =>
-        {
-            options.KeyPrefix = _prefix;
-            options.OperationDeadline = TestTimeouts.ServerCall;
-        });
+        await using var peer = await Peer.OpenAsync(redis.Server, _prefix, time: new ManualTime());
 
-        await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithTestTimeout();
+        await RunAsync(peer.Locks, WhenLost.Signal, () => Task.Run(peer.Network.HoldRequests)).WithTestTimeout();
 
         (await redis.Server.GetKeysAsync(_prefix)).ShouldContain(Key);
-        network.PassRequests();
+        peer.Network.PassRequests();
     }
 
     [Fact]

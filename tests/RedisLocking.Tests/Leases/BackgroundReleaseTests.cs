@@ -26,6 +26,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         AdministrationScripts.Inspect,
     ];
 
+    private readonly ManualTime _time = new();
     private readonly Measurements _measured = new();
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private TcpProxy _network = null!;
@@ -76,7 +77,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     {
         await using var locks = providerOption
             ? Open(inBackground: true)
-            : Providers.Open(_network.Endpoint, options => options.OperationDeadline = TestTimeouts.ServerCall);
+            : Providers.Open(_network.Endpoint, options => options.OperationDeadline = TestTimeouts.ServerCall, _time);
+        await locks.UntilProbesCompleteAsync();
         var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = lockOption }).AcquireAsync(TimeSpan.Zero);
         _network.HoldRequests();
 
@@ -240,15 +242,15 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task A_failed_release_is_logged_counted_and_swept()
     {
-        var lease = (await TryAcquireAsync("mutex"))!;
+        var lease = await _locks.Mutex(Name, new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(TimeSpan.Zero);
         await _network.RefuseConnectionsAsync();
         _network.DetainNextRequestContaining(lease.LeaseId);
 
         await lease.DisposeAsync();
 
-        await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
+        await _time.AdvanceQuicklyUntilAsync(Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged"));
         _network.AcceptConnections();
-        await Eventually.BecomesTrueAsync(async () => !(await Server.GetKeysAsync()).Contains(Key), "the lock is swept");
+        await _time.AdvanceSlowlyUntilAsync(Eventually.BecomesTrueAsync(async () => !(await Server.GetKeysAsync()).Contains(Key), "the lock is swept"));
         CountReleases("unavailable").ShouldBe(1);
     }
 
@@ -343,6 +345,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
     private RedisLockProvider Open(bool inBackground) => new(
         new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TestTimeouts.ServerCall, ReleaseInBackground = inBackground },
-        loggerFactory: _log,
-        meterFactory: _measured);
+        _time,
+        _log,
+        _measured);
 }

@@ -273,13 +273,14 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     public async Task GuardAsync_throws_LockUnavailableException_when_Redis_does_not_respond()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var peer = await Peer.OpenAsync(server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(8));
-        await using var lease = await AcquireAsync(peer.Locks);
+        var time = new ManualTime();
+        await using var peer = await Peer.OpenAsync(server, configure: options => options.Ttl = TimeSpan.FromHours(1), time: time);
+        var lease = await AcquireAsync(peer.Locks);
         using var connection = await TransactionClient.ConnectAsync(server);
         var transaction = connection.GetDatabase().CreateTransaction();
 
         server.Pause();
-        await lease.GuardAsync(transaction).WithTestTimeout().ShouldThrowAsync<LockUnavailableException>();
+        await time.AdvanceQuicklyUntilAsync(lease.GuardAsync(transaction).WithTestTimeout()).ShouldThrowAsync<LockUnavailableException>();
         server.Resume();
 
         lease.ThrowIfLost();

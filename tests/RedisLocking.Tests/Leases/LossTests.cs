@@ -1,3 +1,5 @@
+using RedisLocking.Leases;
+using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
@@ -11,24 +13,28 @@ public sealed class LossTests
     [Fact]
     public async Task Lease_survives_an_outage_that_is_shorter_than_the_TTL()
     {
+        var ttl = TimeSpan.FromMinutes(3);
+        var time = new ManualTime();
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(
-            server,
-            options =>
-            {
-                options.Ttl = TimeSpan.FromSeconds(12);
-                options.OperationDeadline = TimeSpan.FromSeconds(2);
-            });
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        await using var peer = await Peer.OpenAsync(server, configure: options => options.Ttl = ttl, time: time);
+        var lease = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var entry = ((RedisLease)lease).Entry;
+        var firstExpiration = entry.ExpiresAt;
 
-        // A renewal is due at 4 s, times out at 6 s, and is then retried every 400 ms.
+        // A renewal is due after a third of the TTL, and times out.
         server.Pause();
-        await Task.Delay(TimeSpan.FromSeconds(6.5));
+        time.Advance(ttl / 3);
+        await time.AdvanceQuicklyUntilAsync(Eventually.BecomesTrueAsync(() => CountFailedRenewals() > 0, "a renewal has failed"));
         server.Resume();
-        await Task.Delay(TimeSpan.FromSeconds(6));
+
+        // A failed renewal is retried after at most a second.
+        time.Advance(TimeSpan.FromSeconds(1));
+        await time.AdvanceSlowlyUntilAsync(Eventually.BecomesTrueAsync(() => entry.ExpiresAt > firstExpiration, "the lease is renewed"));
 
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
-        (await lease.ReleaseAsync()).ShouldBeTrue();
+        (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
+
+        double CountFailedRenewals() => peer.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=unavailable");
     }
 
     [Fact]

@@ -17,12 +17,7 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
-        _peer = DisposeAfterTest(
-            await Peer.OpenAsync(Server, configure: options =>
-            {
-                options.Ttl = TimeSpan.FromHours(1);
-                options.OperationDeadline = TimeSpan.FromSeconds(8);
-            }));
+        _peer = DisposeAfterTest(await OpenPeerAsync());
     }
 
     [Fact]
@@ -68,23 +63,29 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Multi_lock_call_that_arrives_after_its_retry_leaves_no_lock_held()
     {
-        var detained = _peer.Network.DetainNextRequestContaining("{b}");
-        var lease = await CreateMixedLock(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        var time = new ManualTime();
+        await using var peer = await OpenPeerAsync(time);
+        var detained = peer.Network.DetainNextRequestContaining("{b}");
+        var lease = await time.AdvanceSlowlyUntilAsync(CreateMixedLock(peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
         await detained.Caught.WithTestTimeout();
 
         await detained.DeliverAsync();
 
-        await Server.UntilNothingIsLeftAsync();
+        // The sweeper tries again at least every five seconds.
+        time.Advance(TimeSpan.FromSeconds(5));
+        await time.AdvanceSlowlyUntilAsync(Server.UntilNothingIsLeftAsync());
     }
 
     [Fact]
     public async Task Retry_of_a_lost_multi_lock_call_releases_the_other_locks_if_one_is_held()
     {
+        var time = new ManualTime();
+        await using var peer = await OpenPeerAsync(time);
         await using var second = await _others.Locks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var detained = _peer.Network.DetainNextRequestContaining("{b}");
+        var detained = peer.Network.DetainNextRequestContaining("{b}");
 
-        (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await time.AdvanceSlowlyUntilAsync(peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithTestTimeout())).ShouldBeNull();
 
         await detained.Caught.WithTestTimeout();
         (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{b}"]);
@@ -93,14 +94,15 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_multi_lock_call_fails_on_another_lock()
     {
+        await using var peer = await OpenPeerAsync(new ManualTime());
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        _peer.Network.HoldReplies();
-        var before = _peer.Network.ScriptCalls;
-        var multiLockAttempt = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(() => _peer.Network.ScriptCalls > before, "the call was sent");
+        peer.Network.HoldReplies();
+        var before = peer.Network.ScriptCalls;
+        var multiLockAttempt = peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
+        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > before, "the call was sent");
 
-        var singleLockAttempt = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
-        _peer.Network.PassReplies();
+        var singleLockAttempt = peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
+        peer.Network.PassReplies();
 
         (await multiLockAttempt.WithTestTimeout()).ShouldBeNull();
         await using var lease = (await singleLockAttempt.WithTestTimeout()).ShouldNotBeNull();
@@ -127,4 +129,10 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
 
     private static IDistributedLock CreateMixedLock(Peer peer) =>
         peer.Locks.AllOf(peer.Locks.Mutex("a"), peer.Locks.ReadLock("b"), peer.Locks.Semaphore("c", 1));
+
+    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
+    {
+        options.Ttl = TimeSpan.FromHours(1);
+        options.OperationDeadline = TimeSpan.FromSeconds(8);
+    });
 }

@@ -1,3 +1,5 @@
+using RedisLocking.Tests.Permits;
+using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
@@ -12,14 +14,9 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
-        _locks = DisposeAfterTest(
-            Providers.Open(_proxy.Endpoint, options =>
-            {
-                options.Ttl = TimeSpan.FromHours(1);
-                options.OperationDeadline = TimeSpan.FromSeconds(8);
-            }));
-        await _locks.WarmUpAsync();
+        var peer = DisposeAfterTest(await OpenPeerAsync());
+        _proxy = peer.Network;
+        _locks = peer.Locks;
     }
 
     [Fact]
@@ -39,14 +36,19 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     [Fact]
     public async Task Lost_acquire_is_retried_and_swept_if_it_arrives_after_the_release()
     {
-        var lostCall = _proxy.DetainNextRequestContaining("{order:42}");
-        var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await lease.ReleaseAsync()).ShouldBeTrue();
+        var time = new ManualTime();
+        await using var peer = await OpenPeerAsync(time);
+        var lostCall = peer.Network.DetainNextRequestContaining("{order:42}");
+        var lease = await time.AdvanceSlowlyUntilAsync(peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
 
         await lostCall.DeliverAsync().WithTestTimeout();
 
         (await Server.CliAsync("GET", "locks:token")).Number.ShouldBeGreaterThan(lease.FencingToken.Value);
-        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was swept");
+
+        // The sweeper tries again at least every five seconds.
+        time.Advance(TimeSpan.FromSeconds(5));
+        await time.AdvanceSlowlyUntilAsync(Server.UntilNothingIsLeftAsync());
     }
 
     [Fact]
@@ -68,50 +70,55 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     [Fact]
     public async Task Acquire_that_is_canceled_in_flight_is_released()
     {
-        _proxy.HoldReplies();
+        await using var peer = await OpenPeerAsync(new ManualTime());
+        peer.Network.HoldReplies();
         using var cancellation = new CancellationTokenSource();
-        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
+        var acquire = peer.Locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains("locks:{order:42}"), "the script has run");
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
-        _proxy.PassReplies();
+        await Should.ThrowAsync<OperationCanceledException>(() => acquire.WithTestTimeout());
+        peer.Network.PassReplies();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was released");
-        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
+        await Eventually.BecomesTrueAsync(() => peer.Locks.SweepCount == 0, "no sweep is pending");
     }
 
     [Fact]
     public async Task Canceled_acquire_that_got_a_conflict_leaves_nothing_to_sweep()
     {
+        await using var peer = await OpenPeerAsync(new ManualTime());
         await using var others = Providers.Open(Server);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var requests = _proxy.ScriptCalls;
-        _proxy.HoldReplies();
+        var requests = peer.Network.ScriptCalls;
+        peer.Network.HoldReplies();
         using var cancellation = new CancellationTokenSource();
-        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(() => _proxy.ScriptCalls > requests, "the request was sent");
+        var acquire = peer.Locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
+        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > requests, "the request was sent");
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
+        await Should.ThrowAsync<OperationCanceledException>(() => acquire.WithTestTimeout());
 
-        _proxy.PassReplies();
+        peer.Network.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
+        await Eventually.BecomesTrueAsync(() => peer.Locks.SweepCount == 0, "no sweep is pending");
         holder.ThrowIfLost();
     }
 
     [Fact]
     public async Task Release_is_resent_if_the_connection_drops_while_its_script_is_loaded()
     {
+        var time = new ManualTime();
+        await using var peer = await OpenPeerAsync(time);
+
         // A waiter marks the lock, so that its release needs a script on every server.
         await using var others = Providers.Open(Server);
-        var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var lease = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var next = others.Mutex("order:42").RunAsync(TimeSpan.FromMinutes(1), (_, _) => Task.CompletedTask);
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains("locks:{order:42}:queue"), "the waiter is queued");
         await Server.CliAsync("SCRIPT", "FLUSH");
-        var lostCall = _proxy.DetainNextRequestContaining("\r\nEVAL\r\n");
+        var lostCall = peer.Network.DetainNextRequestContaining("\r\nEVAL\r\n");
 
-        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
 
         await lostCall.Caught.WithTestTimeout();
         await next.WithTestTimeout();
@@ -130,4 +137,10 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         failure.Message.ShouldContain("order:42");
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock is free");
     }
+
+    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
+    {
+        options.Ttl = TimeSpan.FromHours(1);
+        options.OperationDeadline = TimeSpan.FromSeconds(8);
+    });
 }

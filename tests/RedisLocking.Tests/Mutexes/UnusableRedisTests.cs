@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
@@ -62,25 +63,25 @@ public sealed class UnusableRedisTests
     public async Task Short_wait_throws_LockUnavailableException_when_Redis_is_paused(string waiterState)
     {
         await using var server = await RedisServer.StartAsync();
-        await using var others = Open(server.Endpoint, TimeSpan.FromSeconds(20));
-        await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(3));
-        await locks.WarmUpAsync();
+        var time = new ManualTime();
+        await using var others = Providers.Open(server);
+        await using var peer = await Peer.OpenAsync(server, time: time);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
+        (await peer.Locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
         Task<ILockLease?>? waiting = null;
         if (waiterState == "queued")
         {
-            waiting = locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
+            waiting = peer.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
+            await peer.UntilJoinedAsync();
         }
 
         server.Pause();
         try
         {
             // The wait expires long before the call times out. The state of the lock is unknown, so the caller must not get a conflict.
-            waiting ??= locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(50)).AsTask();
-            await Should.ThrowAsync<LockUnavailableException>(() => waiting.WaitAsync(TimeSpan.FromSeconds(30)));
+            waiting ??= peer.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(50)).AsTask();
+            await Should.ThrowAsync<LockUnavailableException>(() => time.AdvanceQuicklyUntilAsync(waiting.WithTestTimeout()));
         }
         finally
         {
@@ -149,19 +150,20 @@ public sealed class UnusableRedisTests
     public async Task Rejection_is_still_reported_when_the_last_retry_gets_no_reply()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(6));
-        await locks.WarmUpAsync();
+        var time = new ManualTime();
+        await using var peer = await Peer.OpenAsync(server, time: time);
 
         // The server has no replica, so it now rejects every write with NOREPLICAS.
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await server.CliAsync("CONFIG", "RESETSTAT");
-        var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await CountScriptCallsAsync(server)) >= 3, "the call is retried");
+        var acquire = peer.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
+        await time.AdvanceSlowlyUntilAsync(Eventually.BecomesTrueAsync(async () => (await CountScriptCallsAsync(server)) >= 3, "the call is retried"));
 
         server.Pause();
         try
         {
-            (await Should.ThrowAsync<LockUnavailableException>(() => acquire.WithTestTimeout())).Message.ShouldContain("NOREPLICAS");
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => time.AdvanceQuicklyUntilAsync(acquire.WithTestTimeout()));
+            failure.Message.ShouldContain("NOREPLICAS");
         }
         finally
         {

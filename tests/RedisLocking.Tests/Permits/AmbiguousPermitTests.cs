@@ -23,12 +23,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
-        _peer = DisposeAfterTest(
-            await Peer.OpenAsync(Server, configure: options =>
-            {
-                options.Ttl = TimeSpan.FromHours(1);
-                options.OperationDeadline = TimeSpan.FromSeconds(8);
-            }));
+        _peer = DisposeAfterTest(await OpenPeerAsync());
     }
 
     [Theory]
@@ -97,16 +92,17 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Permit_acquire_that_is_canceled_in_flight_is_released(string kind)
     {
+        await using var peer = await OpenPeerAsync(new ManualTime());
         foreach (var wait in (TimeSpan[])[TimeSpan.Zero, LongWait])
         {
-            _peer.Network.HoldReplies();
+            peer.Network.HoldReplies();
             using var cancellation = new CancellationTokenSource();
-            var acquiring = CreateLock(_peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
+            var acquiring = CreateLock(peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
             await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)).Count == 1, "the script has run");
 
             await cancellation.CancelAsync();
             await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithTestTimeout());
-            _peer.Network.PassReplies();
+            peer.Network.PassReplies();
 
             await Server.UntilNothingIsLeftAsync();
         }
@@ -116,10 +112,12 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Permit_release_that_never_arrives_is_resent_and_frees_the_lock(string kind)
     {
-        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var detained = _peer.Network.DetainNextRequestContaining("{catalog}");
+        var time = new ManualTime();
+        await using var peer = await OpenPeerAsync(time);
+        var lease = await CreateLock(peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detained = peer.Network.DetainNextRequestContaining("{catalog}");
 
-        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
 
         await detained.Caught.WithTestTimeout();
         await Server.UntilNothingIsLeftAsync();
@@ -139,4 +137,10 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
+
+    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
+    {
+        options.Ttl = TimeSpan.FromHours(1);
+        options.OperationDeadline = TimeSpan.FromSeconds(8);
+    });
 }

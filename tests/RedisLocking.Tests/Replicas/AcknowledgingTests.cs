@@ -13,6 +13,10 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
+    // This is shorter than the deadline of an acknowledgment, which is ReplicaTimeout plus OperationDeadline.
+    private static readonly TimeSpan ShortTtl = TestTimeouts.ServerCall;
+
+    private readonly ManualTime _time = new();
     private PrimaryWithReplicas _servers = null!;
     private TcpProxy _network = null!;
     private ConnectionMultiplexer _connection = null!;
@@ -30,7 +34,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         _network.PassReplies();
-        await _locks.DisposeAsync();
+        _locks.Dispose();
         await _connection.CloseAsync();
         _connection.Dispose();
         await _network.DisposeAsync();
@@ -71,7 +75,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.FromMilliseconds(50));
 
         // Let the wait expire while the acknowledgment is held back.
-        await Task.Delay(TimeSpan.FromMilliseconds(200));
+        _time.Advance(TimeSpan.FromMilliseconds(200));
         waiting.IsCompleted.ShouldBeFalse();
 
         _network.PassReplies();
@@ -95,7 +99,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task TryAcquire_during_acknowledgment_throws_when_the_acknowledgment_fails()
     {
-        await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
+        using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
         await locks.WarmUpAsync();
         _servers.Replicas[0].Pause();
         var first = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, locks: locks);
@@ -124,8 +128,8 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Acquire_fails_when_the_TTL_expires_during_acknowledgment()
     {
-        var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, ttl: TimeSpan.FromSeconds(2));
-        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "the lock has expired");
+        var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, ShortTtl);
+        await ExpireLockAsync();
 
         _network.PassReplies();
 
@@ -135,14 +139,14 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Waiting_caller_retries_when_the_TTL_expires_during_acknowledgment()
     {
-        var waiting = await StartUnacknowledgedAcquireAsync(LongWait, ttl: TimeSpan.FromSeconds(2));
-        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "the lock has expired");
+        var waiting = await StartUnacknowledgedAcquireAsync(LongWait, ShortTtl);
+        await ExpireLockAsync();
         var expiredToken = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
 
         _network.PassReplies();
 
-        await using var lease = await waiting.WithTestTimeout();
-        lease!.FencingToken.Value.ShouldBeGreaterThan(expiredToken);
+        await using var lease = await _time.AdvanceSlowlyUntilAsync(waiting.WithTestTimeout());
+        lease.FencingToken.Value.ShouldBeGreaterThan(expiredToken);
     }
 
     [Fact]
@@ -150,7 +154,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     {
         var cut = _network.CutAfterNextRequestContaining("WAIT");
 
-        await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await _time.AdvanceSlowlyUntilAsync(_locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         await cut.WithTestTimeout();
         foreach (var replica in _servers.Replicas)
@@ -160,11 +164,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Acquire_fails_and_the_lock_is_swept_when_the_acknowledgment_gets_no_reply()
     {
-        await using var locks = Open(_network.Endpoint, deadline: TimeSpan.FromSeconds(1));
-        await locks.WarmUpAsync();
-        _network.HoldReplies();
+        var acquiring = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, ttl: LongWait);
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => _time.AdvanceQuicklyUntilAsync(acquiring.WithTestTimeout())))
             .Message.ShouldContain("it is unknown whether replicas have acknowledged it");
 
         await _servers.UntilNoLockIsLeftAsync();
@@ -174,7 +176,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Acknowledgment_fails_on_a_server_other_than_the_one_that_granted_the_lock()
     {
         await using var another = await RedisServer.StartAsync();
-        await using var locks = Open(another.ConnectionString, replicaTimeout: TimeSpan.FromMilliseconds(50));
+        using var locks = Open(another.ConnectionString, replicaTimeout: TimeSpan.FromMilliseconds(50));
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("does not have the lease");
@@ -198,17 +200,27 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
     {
         _network.HoldReplies();
-        var before = _network.ScriptCalls;
+        var waitsBefore = await _servers.CountCallsAsync("wait");
         var acquiring = (locks ?? _locks).Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(wait, cancellationToken).AsTask();
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > before, "the acknowledgment was requested");
+        await Eventually.BecomesTrueAsync(async () => await _servers.CountCallsAsync("wait") > waitsBefore, "Redis has run the acknowledgment");
         return acquiring;
     }
 
-    private RedisLockProvider Open(string connectionString, TimeSpan? deadline = null, TimeSpan? replicaTimeout = null) => new(_connection, new RedisLockOptions
+    /// <summary>Expires the lock in Redis and on the provider's clock.</summary>
+    private async Task ExpireLockAsync()
     {
-        ConnectionString = connectionString,
-        ReplicaAcks = 2,
-        ReplicaTimeout = replicaTimeout ?? TimeSpan.FromSeconds(3),
-        OperationDeadline = deadline ?? TestTimeouts.ServerCall,
-    });
+        await _servers.Primary.CliAsync("DEL", Key);
+        _time.Advance(ShortTtl);
+    }
+
+    private RedisLockProvider Open(string connectionString, TimeSpan? replicaTimeout = null) => new(
+        _connection,
+        new RedisLockOptions
+        {
+            ConnectionString = connectionString,
+            ReplicaAcks = 2,
+            ReplicaTimeout = replicaTimeout ?? TimeSpan.FromSeconds(3),
+            OperationDeadline = TestTimeouts.ServerCall,
+        },
+        _time);
 }

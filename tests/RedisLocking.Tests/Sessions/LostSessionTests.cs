@@ -81,14 +81,18 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_renewal_does_not_recreate_an_expired_session()
     {
-        var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
+        var time = new ManualTime();
+        await using var peer = await Peer.OpenAsync(Server, time: time);
+        var session = await peer.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var sessionKey = await Server.GetSessionKeyAsync();
 
-        var delayedRenewal = _here.Network.DetainNextRequestContaining(sessionKey);
-        await delayedRenewal.Caught.WithTestTimeout();
-        await _here.DisconnectAsync();
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", sessionKey)).Number == 0, "the session has expired");
+        var delayedRenewal = peer.Network.DetainNextRequestContaining(sessionKey);
+        time.Advance(LongDuration / 3);
+        await time.AdvanceSlowlyUntilAsync(delayedRenewal.Caught.WithTestTimeout());
+        await peer.DisconnectAsync();
+        time.Advance(LongDuration);
+        await Server.CliAsync("DEL", sessionKey);
         await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await delayedRenewal.DeliverAsync().WithTestTimeout();
 
@@ -101,20 +105,25 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Handoff_to_a_session_that_expires_before_receiving_it_goes_to_the_next_waiter()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
+        var time = new ManualTime();
+        await using var peer = await Peer.OpenAsync(Server, time: time);
+        var session = await peer.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var unreachableWaiter = session.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
-        await Server.UntilQueuedAsync("locks:{order:42}");
+        await peer.UntilJoinedAsync();
         var sessionKey = await Server.GetSessionKeyAsync();
         await using var third = await Peer.OpenAsync(Server);
         var next = third.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}", entries: 2);
+        await using var subscriber = await Server.ConnectAsync();
+        await subscriber.SendAsync("SUBSCRIBE", peer.WakeChannel);
 
         // From here on, the session's process sends and receives nothing. The lock is handed off to it, and then the session is deleted.
-        _here.Network.HoldRequests();
-        _here.Network.HoldReplies();
+        peer.Network.HoldRequests();
+        peer.Network.HoldReplies();
         await holder.DisposeAsync();
-        await Server.UntilHeldByAsync("locks:{order:42}", _here);
+        await Eventually.BecomesTrueAsync(
+            async () => (await subscriber.ReadAsync()).Texts[2]!.EndsWith("locks:{order:42}", StringComparison.Ordinal), "the handoff is published");
         await Server.CliAsync("DEL", sessionKey);
 
         await using var lease = await next.WithTestTimeout();
@@ -122,10 +131,10 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
 
         // Deliver the message after the handoff window. If it arrived sooner, the caller would get a lease and lose it at the first renewal, as with
         // any deleted key.
-        await Task.Delay(TimeSpan.FromSeconds(1.1));
-        _here.Network.PassRequests();
-        _here.Network.PassReplies();
-        await Should.ThrowAsync<LockException>(() => unreachableWaiter.WithTestTimeout());
+        time.Advance(TimeSpan.FromSeconds(1.1));
+        peer.Network.PassRequests();
+        peer.Network.PassReplies();
+        await Should.ThrowAsync<LockException>(() => time.AdvanceSlowlyUntilAsync(unreachableWaiter.WithTestTimeout()));
         (await Server.CliAsync("GET", "locks:{order:42}")).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
     }

@@ -60,8 +60,10 @@ public sealed class SessionWithSlotsTests
     public async Task Session_is_lost_when_the_node_of_one_of_its_locks_does_not_respond()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
-        using var locks = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(5));
-        var session = await locks.OpenSessionAsync(ShortTtl);
+        var time = new ManualTime();
+        using var locks = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall, time);
+        await locks.UntilProbesCompleteAsync();
+        var session = await locks.OpenSessionAsync(TimeSpan.FromMinutes(1));
 
         // The two names are on different nodes.
         ILockLease[] leases = [await session.Mutex("a").AcquireAsync(TimeSpan.Zero), await session.Mutex("b").AcquireAsync(TimeSpan.Zero)];
@@ -70,7 +72,7 @@ public sealed class SessionWithSlotsTests
         nodeWithoutSession.Pause();
         try
         {
-            await session.Lost.WaitForCancellationAsync();
+            await time.AdvanceQuicklyUntilAsync(session.Lost.WaitForCancellationAsync());
             foreach (var lease in leases)
                 await lease.Lost.WaitForCancellationAsync();
         }

@@ -17,7 +17,8 @@ public sealed class HandedLeaseTests : LostReplyTestBase
     {
         var time = new ManualTime();
         await using var next = await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl, time: time);
-        var holder = await Others.Locks.CreateConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var previous = await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended);
+        var holder = await previous.Locks.CreateConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = next.Locks.CreateLock(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server, configure: HandoffWindows.UseExtended));
         _b = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = TimeSpan.FromHours(1)));
     }
 

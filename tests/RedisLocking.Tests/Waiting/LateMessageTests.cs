@@ -44,23 +44,20 @@ public sealed class LateMessageTests
     public async Task Handoff_that_a_poll_accepted_is_not_accepted_again_when_its_message_arrives()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var a = await Peer.OpenAsync(server);
+        await using var a = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended);
         var time = new ManualTime();
-        await using var b = await Peer.OpenAsync(server, time: time);
+        await using var b = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = await b.JoinSlowlyAsync(() => b.Locks.Mutex("order:42").AcquireAsync(LongWait));
-        var second = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var mutex = b.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) });
+        var first = await b.JoinSlowlyAsync(() => mutex.AcquireAsync(LongWait));
+        var second = mutex.AcquireAsync(LongWait).AsTask();
         b.Network.HoldReplies();
         await holder.DisposeAsync();
 
         // Advance B's clock to trigger a poll, so that the message and the poll's reply arrive together and both report the handoff.
+        time.Advance(TimeSpan.FromMilliseconds(300));
         await Eventually.BecomesTrueAsync(
-            async () =>
-            {
-                time.Advance(TimeSpan.FromMilliseconds(100));
-                return (await server.CliAsync("PTTL", Key)).Number > 5_000;
-            },
-            "a poll has found the handoff");
+            async () => (await server.CliAsync("PTTL", Key)).Number > HandoffWindows.ExtendedMilliseconds, "a poll has found the handoff");
         b.Network.PassReplies();
 
         var lease = await first.WithTestTimeout();

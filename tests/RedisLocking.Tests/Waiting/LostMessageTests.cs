@@ -69,11 +69,12 @@ public sealed class LostMessageTests(ITestOutputHelper output)
     public async Task Handoff_whose_message_is_lost_with_its_connection_is_found_after_a_reconnect()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server);
+        await using var a = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended);
+        var time = new ManualTime();
+        await using var b = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await server.UntilQueuedAsync(Key);
+        await b.UntilJoinedAsync();
         b.Network.HoldReplies();
         await holder.DisposeAsync();
         await server.UntilHeldByAsync(Key, b);
@@ -81,7 +82,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         b.Network.DropConnections();
         b.Network.PassReplies();
 
-        await using var lease = await waiting.WithTestTimeout();
+        var lease = await time.AdvanceSlowlyUntilAsync(waiting.WithTestTimeout());
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
     }

@@ -31,9 +31,9 @@ public sealed class OutageTests
     public async Task Provider_that_closes_during_a_handoff_passes_the_lock_to_the_next_waiter()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server, time: new ManualTime());
-        await using var c = await Peer.OpenAsync(server, time: new ManualTime());
+        await using var a = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended);
+        await using var b = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended, time: new ManualTime());
+        await using var c = await Peer.OpenAsync(server, configure: HandoffWindows.UseExtended, time: new ManualTime());
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var closingWaiter = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
@@ -56,17 +56,17 @@ public sealed class OutageTests
     public async Task Provider_that_closes_while_an_acquire_is_in_flight_releases_the_lock()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var b = await Peer.OpenAsync(server);
+        await using var b = await Peer.OpenAsync(server, time: new ManualTime());
         b.Network.HoldReplies();
         var inFlight = b.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()).Contains(Key), "the acquire has run");
 
-        var closing = b.Locks.DisposeAsync();
+        var closing = b.Locks.DisposeAsync().AsTask();
         await Should.ThrowAsync<LockUnavailableException>(() => inFlight.WithTestTimeout());
         b.Network.PassReplies();
-        await closing;
+        await closing.WithTestTimeout();
 
-        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "the lock was released", TimeSpan.FromSeconds(10));
+        (await server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _peer = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server, time: new ManualTime()));
     }
 
     [Fact]
