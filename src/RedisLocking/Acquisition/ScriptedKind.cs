@@ -2,6 +2,7 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
+using RedisLocking.Scripting;
 
 namespace RedisLocking.Acquisition;
 
@@ -16,4 +17,19 @@ internal abstract class ScriptedKind(string name, string idSuffix, LockStore sto
     public Task<Detachment?> AcquireDetachedAsync(LockKeys keys, LeaseTerms terms) => Services.Detacher!.AcquireAsync(this, keys, terms);
 
     public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => Services.Detacher!.DetachAsync(this, entry, ttl);
+
+    /// <summary>
+    /// Rejects a reply about a detached lease if it has waited for a thread beyond its deadline and for much of the TTL. No timer watches such a lease, so
+    /// the caller would otherwise rely on time that it no longer has.
+    /// </summary>
+    /// <exception cref="StoreFailure">The reply is too old.</exception>
+    public void ThrowIfStale(TimeSpan sentAt, TimeSpan ttl)
+    {
+        var elapsed = Host.Clock.Now - sentAt;
+        if (elapsed <= store.OperationDeadline || elapsed <= ttl / 2)
+            return;
+
+        var reason = $"the reply took longer than half of the TTL of {ttl.TotalMilliseconds:0} ms";
+        throw new StoreFailure(reason, mayHaveRun: true, innerException: null) { MayBeLocal = true };
+    }
 }

@@ -42,8 +42,14 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
+            var sentAt = services.Host.Clock.Now;
             var milliseconds = await kind.ScriptStore.CheckAsync(keys, LeaseId).ConfigureAwait(false);
-            return milliseconds < 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
+            if (milliseconds < 0)
+                return null;
+
+            var remaining = TimeSpan.FromMilliseconds(milliseconds);
+            kind.ThrowIfStale(sentAt, remaining);
+            return remaining;
         }
         catch (StoreFailure failure)
         {

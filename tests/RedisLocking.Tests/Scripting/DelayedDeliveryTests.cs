@@ -71,6 +71,22 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
             (await _process.GetOutcomeAsync(name)).ShouldStartWith(nameof(LockUnavailableException), customMessage: name);
     }
 
+    [Theory]
+    [InlineData(5, "ok")]
+    [InlineData(20, nameof(LockUnavailableException))]
+    public async Task Reply_about_a_detached_lease_is_used_only_if_half_of_its_TTL_remains(int blockedSeconds, string expected)
+    {
+        string[] calls = ["detached", "detach", "check-detached"];
+        await _process.CallAsync("mutex", "detach");
+        await _process.CallAsync("detached", "check-detached");
+        await ReceiveWhileBlockedAsync(calls);
+
+        await UnblockAfterAsync(TimeSpan.FromSeconds(blockedSeconds));
+
+        foreach (var call in calls)
+            (await _process.GetOutcomeAsync(call)).ShouldStartWith(expected, customMessage: call);
+    }
+
     [Fact]
     public async Task Caller_that_waits_for_a_thread_beyond_MaxHold_receives_no_lost_lease()
     {

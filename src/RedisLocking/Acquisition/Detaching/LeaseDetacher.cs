@@ -62,6 +62,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         var secret = DetachedGrant.CreateSecret();
         var idBeforeToken = DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret);
         var call = new DetachedAcquireCall(keys, idBeforeToken, terms.Ttl);
+        var sentAt = host.Clock.Now;
         if (lostCall is null)
         {
             kind.Store.Acquires.Send(call);
@@ -76,6 +77,8 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         try
         {
             token = await call.Reply.ConfigureAwait(false);
+            if (token > 0)
+                kind.ThrowIfStale(sentAt, terms.Ttl);
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
@@ -102,8 +105,13 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// <summary>Detaches the entry and waits for any required replicas. Returns the fencing token, or 0 if Redis no longer has the entry.</summary>
     private async Task<long> DetachAndAcknowledgeAsync(ScriptedKind kind, LockEntry entry, string idBeforeToken, TimeSpan ttl, TimeSpan deadline)
     {
+        var sentAt = host.Clock.Now;
         var token = await kind.ScriptStore.DetachAsync(entry.Keys, entry.Id, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
-        if (token != 0 && acks is not null)
+        if (token == 0)
+            return 0;
+
+        kind.ThrowIfStale(sentAt, ttl);
+        if (acks is not null)
             await acks.WaitAsync(entry.Keys.Lock, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
         return token;
     }

@@ -23,6 +23,7 @@ internal sealed class Calls
     private readonly ApplicationCodeMonitor _application;
     private readonly Dictionary<string, Task<string>> _outcomes = [];
     private readonly ConcurrentDictionary<string, ILockLease> _leases = new();
+    private readonly ConcurrentDictionary<string, LeaseHandle> _handles = new();
 
     public Calls(string redis, TimeProvider time, ApplicationCodeMonitor application)
     {
@@ -81,6 +82,9 @@ internal sealed class Calls
         "read-lock" => await AcquireAsync(_locks.ReadLock(name), name, wait),
         "multiple-locks" => await AcquireAsync(_locks.AllOf(name, $"{name}:second"), name, wait),
         "release" => await ReleaseAsync(name),
+        "detached" => await AcquireDetachedAsync(name),
+        "detach" => await _leases[name].DetachAsync() is not null,
+        "check-detached" => await _locks.Attach(_handles[name]).CheckAsync() is not null,
         "session" => await _locks.OpenSessionAsync() is not null,
         "leader" => await _locks.Election(name).GetLeaderAsync() is null,
         "store-read" => await _store.GetAsync<int>(name) is null,
@@ -105,6 +109,15 @@ internal sealed class Calls
 
         lease.ThrowIfLost();
         _leases[name] = lease;
+        return true;
+    }
+
+    private async Task<bool> AcquireDetachedAsync(string name)
+    {
+        if (await _locks.Mutex(name).TryAcquireDetachedAsync(TimeSpan.Zero) is not { } handle)
+            return false;
+
+        _handles[name] = handle;
         return true;
     }
 
