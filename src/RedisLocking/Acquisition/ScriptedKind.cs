@@ -2,7 +2,6 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
-using RedisLocking.Scripting;
 
 namespace RedisLocking.Acquisition;
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
-using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
