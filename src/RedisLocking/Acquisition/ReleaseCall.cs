@@ -20,6 +20,8 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, 
 
     public override bool IsProbablyUnmarked => !entry.IsPinned && !entry.IsContended && WasHeldBriefly;
 
+    public override bool HadBlockedCaller => coordinator.HadBlockedCaller;
+
     private bool WasHeldBriefly => entry.Lease is { } lease && entry.Host.Clock.Now - lease.GrantedAt < ShortHoldTime;
 
     public void Send(LockKind kind)

@@ -148,6 +148,30 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Synchronous_call_for_another_lock_does_not_fail_an_undelivered_grant()
+    {
+        await ReceiveWhileBlockedAsync(["mutex"]);
+        _network.HoldReplies();
+
+        (await _process.TryAcquireSynchronouslyAsync("other", BeyondDeadline)).ShouldBe(nameof(LockUnavailableException));
+
+        _network.PassReplies();
+        await _process.UnblockPoolAsync();
+        await _process.ShouldSucceedAsync("mutex");
+    }
+
+    [Fact]
+    public async Task Undelivered_grant_is_removed_if_the_provider_is_disposed()
+    {
+        await ReceiveWhileBlockedAsync(["mutex"]);
+        await _process.StartCallAsync("dispose", "provider");
+
+        await _process.AdvanceAsync(JustAfterDeadline);
+
+        await Eventually.BecomesTrueAsync(async () => !await HasKeyAsync("mutex"), "the lock is free while the pool is still blocked");
+    }
+
+    [Fact]
     public async Task Many_undelivered_releases_drop_no_log_entry()
     {
         await _process.CallAsync("many-mutexes", "item");

@@ -108,7 +108,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     protected TimeSpan Now => Host.Clock.Now;
 
     /// <summary>Gets whether a <see cref="BlockedThread"/> has ever joined the queue. That thread might still be waiting for a step to run.</summary>
-    protected virtual bool HadBlockedCaller => _hadBlockedCaller;
+    public override bool HadBlockedCaller => _hadBlockedCaller;
 
     /// <summary>Gets whether a call is in progress whose reply will reveal the state of the lock.</summary>
     private bool HasPendingCall =>

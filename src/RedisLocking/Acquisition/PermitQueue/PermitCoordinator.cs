@@ -79,7 +79,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Gets whether the permit queue has a token request in flight. Tests wait for the reply before they advance the clock.</summary>
     public bool HasPendingTokenRequest => _queue.HasPendingTokenRequest;
 
-    protected override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
+    public override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 

@@ -127,6 +127,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             var now = clock.Now;
             var isSlow = now - completed.Dispatch!.SentAt > 2 * MaxDelay;
             _consecutiveSlowReplies = isSlow ? Math.Min(_consecutiveSlowReplies + 1, SlowReplyThreshold) : 0;
+            completed.IsReceived = true;
             RemoveFromDispatch_NeedsGate(completed);
             next = TakeNext_NeedsGate(now, ref late);
             return true;

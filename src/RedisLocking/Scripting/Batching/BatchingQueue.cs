@@ -91,7 +91,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
             foreach (var batch in abandoned)
             {
                 var failure = _runner.CreateTimeoutFailure(mayHaveRun: true);
-                if (batch.IsSent)
+                if (batch.IsSent && !batch.IsReceived)
                     _runner.OnNoReply(batch.FirstLock, failure, hasMissedDeadline: true);
                 batch.Fail(failure);
             }

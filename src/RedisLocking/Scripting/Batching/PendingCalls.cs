@@ -1,5 +1,4 @@
 using RedisLocking.Connections;
-using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
@@ -65,9 +64,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     {
         foreach (var batch in _inFlight)
         {
-            // A reply can wait for the thread pool for any time. However, a blocked thread might depend on it while it occupies the pool's last thread.
-            var keepsWaitingForThread = batch.Dispatch is null && BlockedThread.Current is null;
-            if (keepsWaitingForThread || GetAbandonTime(batch) > now)
+            if (GetAbandonTime(batch) > now || (batch.IsReceived && batch.CanWaitForDelivery()))
                 continue;
             batch.IsAbandoned = true;
             abandoned ??= [];

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using RedisLocking.Availability;
+using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -75,6 +76,9 @@ internal sealed class ScriptBatch
     /// </summary>
     public bool IsSent { get; set; }
 
+    /// <summary>Gets or sets a value indicating whether the result has arrived and is waiting for its delivery.</summary>
+    public bool IsReceived { get; set; }
+
     /// <summary>Gets or sets the failure of a previous attempt that might have run, or null if the batch wasn't resent.</summary>
     public StoreFailure? LostReply { get; set; }
 
@@ -111,6 +115,16 @@ internal sealed class ScriptBatch
 
     /// <summary>Determines whether any call of the batch is still needed.</summary>
     public bool IsNeeded() => _calls.Take(Count).Any(static call => call.IsNeeded());
+
+    /// <summary>
+    /// Determines whether a received reply can wait for the thread pool beyond the deadline. It can't if a blocked thread might depend on it while that
+    /// thread occupies the pool, or if its callers have left, so that their locks must be removed before the provider is disposed.
+    /// </summary>
+    public bool CanWaitForDelivery()
+    {
+        var mayBlockThread = BlockedThread.Current is not null && _calls.Take(Count).Any(static call => call.HadBlockedCaller);
+        return !mayBlockThread && IsNeeded();
+    }
 
     public void Add(BatchedCall call)
     {
@@ -228,6 +242,7 @@ internal sealed class ScriptBatch
         ReplyAwaiter = default;
         Next = null;
         IsSent = false;
+        IsReceived = false;
         LostReply = null;
         _hasMixedTerms = false;
         _result = default;

@@ -85,6 +85,7 @@ internal sealed class Calls
         "detached" => await AcquireDetachedAsync(name),
         "detach" => await _leases[name].DetachAsync() is not null,
         "check-detached" => await _locks.Attach(_handles[name]).CheckAsync() is not null,
+        "dispose" => await DisposeProviderAsync(),
         "session" => await _locks.OpenSessionAsync() is not null,
         "leader" => await _locks.Election(name).GetLeaderAsync() is null,
         "store-read" => await _store.GetAsync<int>(name) is null,
@@ -118,6 +119,12 @@ internal sealed class Calls
             return false;
 
         _handles[name] = handle;
+        return true;
+    }
+
+    private async Task<bool> DisposeProviderAsync()
+    {
+        await _locks.DisposeAsync();
         return true;
     }
 
