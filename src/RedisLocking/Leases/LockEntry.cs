@@ -130,6 +130,12 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     public bool IsContended { get; set; }
 
     /// <summary>
+    /// Gets whether the grant was handled after its deadline. A reconnection or a forced release might have been missed in the meantime, so the entry is
+    /// renewed immediately.
+    /// </summary>
+    public bool WasGrantedLate { get; init; }
+
+    /// <summary>
     /// Gets whether the entry was lost before its holder released it. Disposing the provider doesn't set this flag, because Redis
     /// still has the lease.
     /// </summary>
@@ -210,9 +216,13 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         _hasLoggedHeldOverTtl = false;
         Host.OnGranted(lease);
 
-        // Renewals might have stopped because the previous lease reached its maximum hold time.
-        if (isFirstLease || _terms.MaxHold is not null)
+        if (isFirstLease && WasGrantedLate)
         {
+            RenewSoon();
+        }
+        else if (isFirstLease || _terms.MaxHold is not null)
+        {
+            // For a later lease, renewals might have stopped because the previous lease reached its maximum hold time.
             var ttlStartedAt = LocalDeadline + LeaseClock.GetMargin(EffectiveTtl) - EffectiveTtl;
             ScheduleNext(LeaseClock.GetRenewalTime(ttlStartedAt, EffectiveTtl));
         }

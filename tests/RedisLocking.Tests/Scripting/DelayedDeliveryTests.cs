@@ -88,6 +88,19 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Grant_that_Redis_lost_before_its_delivery_is_reported_as_lost_before_its_first_regular_renewal()
+    {
+        await ReceiveWhileBlockedAsync(["mutex"]);
+        await Server.CliAsync("DEL", "locks:{mutex}");
+        await UnblockAfterAsync(BeyondDeadline);
+        await _process.ShouldSucceedAsync("mutex");
+
+        await _process.AdvanceAsync(TimeSpan.FromMilliseconds(10));
+
+        await Eventually.BecomesTrueAsync(() => _process.IsLostAsync("mutex"), "the lease is lost");
+    }
+
+    [Fact]
     public async Task Caller_that_waits_for_a_thread_beyond_MaxHold_receives_no_lost_lease()
     {
         // The call has a MaxHold of 3 s, which also limits its TTL. A lost lease would cause a LockLostException.

@@ -174,7 +174,11 @@ internal partial class LockCoordinator : ILockEntryOwner
     private Step CreateEntry_NeedsGate(string id, TimeSpan sentAt, long firstToken, int tokenCount, string? handoffKind)
     {
         var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
-        var entry = new LockEntry(this, id, _terms, deadline) { IsContended = handoffKind is not null };
+        var entry = new LockEntry(this, id, _terms, deadline)
+        {
+            IsContended = handoffKind is not null,
+            WasGrantedLate = Now > sentAt + _kind.Store.OperationDeadline,
+        };
 
         // The reply might have arrived after the TTL had already expired.
         if (entry.IsInvalid)
