@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
+using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
@@ -26,7 +28,7 @@ internal sealed partial class RedisConnection
         }
     }
 
-    /// <summary>Gets the client that resends delayed renewals, or null if there is none.</summary>
+    /// <summary>Gets the client that sends synchronous calls and resends delayed renewals, or null if there is none.</summary>
     public SpareClient? Spare { get; private set; }
 
     /// <summary>Gets the formatted servers or Sentinels of the connection string, or null for an application-managed client.</summary>
@@ -67,6 +69,20 @@ internal sealed partial class RedisConnection
     {
         var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
         return hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
+    }
+
+    /// <summary>
+    /// Returns the client for a call from the current thread. If the thread is blocked in a synchronous call (see <see cref="BlockedThread"/>), the
+    /// spare client is returned if it's usable, so that the thread doesn't wait behind the large replies of other calls.
+    /// </summary>
+    /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
+    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client)
+    {
+        if (BlockedThread.Current is null)
+            return client;
+
+        var substitute = Spare?.FindSubstitute(client);
+        return substitute ?? client;
     }
 
     /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>

@@ -39,6 +39,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private Task<IConnectionMultiplexer>? _opening;
     private volatile Task? _firstOpening;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasFailed;
     private volatile bool _disposed;
 
     private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> getDatabase, bool ownsClient, MonotonicClock clock, ILogger logger)
@@ -125,6 +126,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     {
         Follower?.RequestCheck();
         HealthMonitor?.RequestCheck();
+        Spare?.OnNoReply();
     }
 
     public ClusterDetection Cluster { get; } = new();
@@ -234,6 +236,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private void OnFailed(object? sender, ConnectionFailedEventArgs failed)
     {
         using var critical = TimeCritical.Enter();
+        if (failed.ConnectionType == ConnectionType.Interactive)
+        {
+            _hasFailed = true;
+            Spare?.OnMainInterrupted(isRestored: false);
+        }
+
         _log.OnFailed(failed);
         SignalChange();
         OnNoReply();
@@ -242,7 +250,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private void OnRestored(object? sender, ConnectionFailedEventArgs restored)
     {
         using var critical = TimeCritical.Enter();
+
         WasConnected = true;
+
+        // The client also raises this event for the first connection, which isn't an interruption.
+        if (_hasFailed && restored.ConnectionType == ConnectionType.Interactive)
+            Spare?.OnMainInterrupted(isRestored: true);
         _log.OnRestored(restored);
         SignalChange();
         OnServerMayHaveChanged();

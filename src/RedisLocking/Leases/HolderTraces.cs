@@ -46,7 +46,10 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
             _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, TraceTtl, When.Always, CommandFlags.FireAndForget));
     }
 
-    /// <summary>Removes the trace context. The command is sent before the release, so it runs before the next holder stores its trace context.</summary>
+    /// <summary>
+    /// Removes the trace context. The command is sent before the release, so it normally runs before the next holder stores its trace context. It
+    /// can remove that context only if the release overtakes it on the spare client's connection.
+    /// </summary>
     public void Clear(LockKeys keys) => _ = SendAsync(database => database.KeyDeleteAsync(keys.Trace, CommandFlags.FireAndForget));
 
     private async Task<T> SendAsync<T>(Func<IDatabase, Task<T>> send)
@@ -56,7 +59,8 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
         {
             if (connection.Current is not { } client)
                 return default;
-            return await BlockedThread.Relay(send(client.GetDatabase())).ConfigureAwait(false);
+            var database = connection.SelectClient(client).GetDatabase();
+            return await BlockedThread.Relay(send(database)).ConfigureAwait(false);
         }
         catch (Exception)
         {

@@ -52,6 +52,12 @@ internal sealed class RedisScript
     /// <summary>Gets a value indicating whether the script releases a held lock.</summary>
     public bool IsRelease => Operation == "release";
 
+    /// <summary>
+    /// Gets a value indicating whether this is a leave script, which removes a lease ID from both a lock and its queue. The script that releases a
+    /// lease with a minimum hold time is a variant of the leave script, so it's included.
+    /// </summary>
+    public bool IsLeave => Operation == "leave";
+
     /// <summary>Gets the priority of the script's calls during and after an outage, which is the highest that any of its files declares.</summary>
     public CallPriority Priority { get; }
 

@@ -7,7 +7,8 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that might
-/// have run is retried only by <see cref="RunIdempotentAsync"/>. Every client exception is converted to a <see cref="StoreFailure"/>.
+/// have run is retried only by <see cref="RunIdempotentAsync"/>. Every client exception is converted to a <see cref="StoreFailure"/>. The idempotent
+/// leave script, which removes a lease ID from a lock and its queue, can be sent through both of the connection's clients, the main one and the spare.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
@@ -101,6 +102,41 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     {
         var knownCause = LastTransientError ?? connection.Diagnosis;
         return new StoreFailure(knownCause ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null) { MayBeLocal = knownCause is null };
+    }
+
+    /// <summary>
+    /// Sends a script through the main client, or through the spare client if the current thread is blocked in a synchronous call and that client is
+    /// available.
+    /// </summary>
+    private Task<RedisResult> SendFromThisThreadAsync(
+        IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call)
+    {
+        var client = connection.SelectClient(mainClient);
+        var reply = SendAsync(client, script, keys, arguments, call);
+
+        // A leave script removes a waiter from its queue. Send it through both clients, so that the waiter's next call can't overtake it and find
+        // the old queue entry, regardless of which client sends that call. The script is idempotent.
+        if (connection.Spare is not { WasRequested: true } spare || !script.IsLeave)
+            return reply;
+
+        var otherClient = client == mainClient ? spare.FindSubstitute(mainClient) : mainClient;
+        if (otherClient is null)
+            return reply;
+
+        var copy = SendAsync(otherClient, script, keys, arguments, call);
+        return CombineLeavesAsync(reply, copy);
+    }
+
+    // A reply of 1 means that the lease ID held the lock. Only the call that Redis runs first can return 1, so the copy's reply is used if the
+    // original call returned 0.
+    private static async Task<RedisResult> CombineLeavesAsync(Task<RedisResult> call, Task<RedisResult> copy)
+    {
+        copy.IgnoreFailure();
+        var reply = await call.ConfigureAwait(false);
+        var foundId = (long)reply == 1;
+        if (foundId)
+            return reply;
+        return await copy.ConfigureAwait(false);
     }
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, RedisCall call) =>
@@ -208,7 +244,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         public Task<RedisResult> SendAsync(IConnectionMultiplexer client)
         {
             var scriptKeys = Call.GetKeys!(Runner.IsCluster());
-            return Runner.SendAsync(client, Call.Script!, scriptKeys, Arguments, Call);
+            return Runner.SendFromThisThreadAsync(client, Call.Script!, scriptKeys, Arguments, Call);
         }
     }
 }

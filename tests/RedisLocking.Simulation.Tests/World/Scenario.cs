@@ -162,8 +162,8 @@ internal sealed class Scenario
     public double ServerSpeed { get; }
 
     /// <summary>
-    /// Gets a value indicating whether packets that aren't late stay in order, as on a single connection. Calls use two connections while a client
-    /// is being replaced.
+    /// Gets a value indicating whether packets that aren't late stay in order, as on a single connection. With the spare client, there are two
+    /// connections.
     /// </summary>
     public bool KeepsOrder { get; }
 

@@ -42,6 +42,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = opened.GetReply();
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
+        if (batch.HasBlockedCaller)
+            multiplexer = runner.Connection.SelectClient(multiplexer);
 
         var canSendNow = hasTimer && !MustWaitForAdmission;
         if (canSendNow && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
