@@ -1,3 +1,5 @@
+using RedisLocking.TestSupport;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Measures the allocations of one async flow on all of its threads, so that concurrent tests don't affect the result.</summary>
@@ -10,6 +12,7 @@ internal sealed class AllocationMeter
     private static long _threadBytesAtLastChange;
 
     private long _bytes;
+    private int _threadsInFlow;
 
     /// <summary>Runs the work, and returns the number of bytes that it has allocated.</summary>
     public static async Task<long> MeasureAsync(Func<Task> work)
@@ -18,6 +21,9 @@ internal sealed class AllocationMeter
         Current.Value = meter;
         await work();
         Current.Value = null;
+
+        // A thread reports its allocations when it leaves the flow, which can be after another thread has completed the work.
+        await Eventually.BecomesTrueAsync(() => Volatile.Read(ref meter._threadsInFlow) == 0, "all threads have left the flow");
         return Interlocked.Read(ref meter._bytes);
     }
 
@@ -25,7 +31,13 @@ internal sealed class AllocationMeter
     {
         var threadBytes = GC.GetAllocatedBytesForCurrentThread();
         if (change.PreviousValue is { } previous)
+        {
             Interlocked.Add(ref previous._bytes, threadBytes - _threadBytesAtLastChange);
+            Interlocked.Decrement(ref previous._threadsInFlow);
+        }
+
+        if (change.CurrentValue is { } current)
+            Interlocked.Increment(ref current._threadsInFlow);
         _threadBytesAtLastChange = threadBytes;
     }
 }
