@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Verifies that leases are renewed while the main connection is open but carries no data.</summary>
+/// <summary>Verifies that renewals and synchronous calls succeed while the main connection is open but carries no data.</summary>
 [Tier.System]
 public sealed class StalledConnectionTests : DedicatedRedisTestBase
 {
@@ -37,6 +37,18 @@ public sealed class StalledConnectionTests : DedicatedRedisTestBase
     [Fact]
     public Task Lease_is_renewed_while_a_stored_response_occupies_the_connection() =>
         LeaseShouldBeRenewedBehindAsync(locks => locks.Answers.KeepAsync(new(StallingName, new(1), new byte[1], new byte[60_000], Ttl)).AsTask());
+
+    [Fact]
+    public async Task Synchronous_call_succeeds_while_large_calls_occupy_the_main_connection()
+    {
+        var process = DisposeAfterTest(await BusyProcess.StartAsync(_network));
+        await process.CallAsync("mutex", "job");
+        await process.StartCallAsync("large-responses", StallingName);
+        await _stalled.Task.WithTestTimeout();
+        await process.BlockPoolAsync();
+
+        (await process.TryAcquireSynchronouslyAsync("order")).ShouldBe("ok");
+    }
 
     // After its send buffer has filled, a client of version 2.x needs the thread pool to write again.
     [Fact]
