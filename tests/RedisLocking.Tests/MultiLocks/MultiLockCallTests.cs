@@ -17,7 +17,7 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
-        _peer = DisposeAfterTest(await OpenPeerAsync());
+        _peer = DisposeAfterTest(await Peer.OpenForLostRepliesAsync(Server));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     public async Task Multi_lock_call_that_arrives_after_its_retry_leaves_no_lock_held()
     {
         var time = new ManualTime();
-        await using var peer = await OpenPeerAsync(time);
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, time);
         var detained = peer.Network.DetainNextRequestContaining("{b}");
         var lease = await time.AdvanceSlowlyUntilAsync(CreateMixedLock(peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
         (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
@@ -81,7 +81,7 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     public async Task Retry_of_a_lost_multi_lock_call_releases_the_other_locks_if_one_is_held()
     {
         var time = new ManualTime();
-        await using var peer = await OpenPeerAsync(time);
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, time);
         await using var second = await _others.Locks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = peer.Network.DetainNextRequestContaining("{b}");
 
@@ -94,7 +94,7 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_multi_lock_call_fails_on_another_lock()
     {
-        await using var peer = await OpenPeerAsync(new ManualTime());
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, new ManualTime());
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         peer.Network.HoldReplies();
         var before = peer.Network.ScriptCalls;
@@ -129,10 +129,4 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
 
     private static IDistributedLock CreateMixedLock(Peer peer) =>
         peer.Locks.AllOf(peer.Locks.Mutex("a"), peer.Locks.ReadLock("b"), peer.Locks.Semaphore("c", 1));
-
-    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
-    {
-        options.Ttl = TimeSpan.FromHours(1);
-        options.OperationDeadline = TimeSpan.FromSeconds(8);
-    });
 }

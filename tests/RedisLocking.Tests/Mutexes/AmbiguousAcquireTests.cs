@@ -14,7 +14,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        var peer = DisposeAfterTest(await OpenPeerAsync());
+        var peer = DisposeAfterTest(await Peer.OpenForLostRepliesAsync(Server));
         _proxy = peer.Network;
         _locks = peer.Locks;
     }
@@ -37,7 +37,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     public async Task Lost_acquire_is_retried_and_swept_if_it_arrives_after_the_release()
     {
         var time = new ManualTime();
-        await using var peer = await OpenPeerAsync(time);
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, time);
         var lostCall = peer.Network.DetainNextRequestContaining("{order:42}");
         var lease = await time.AdvanceSlowlyUntilAsync(peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
         (await time.AdvanceSlowlyUntilAsync(lease.ReleaseAsync().WithTestTimeout())).ShouldBeTrue();
@@ -70,7 +70,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     [Fact]
     public async Task Acquire_that_is_canceled_in_flight_is_released()
     {
-        await using var peer = await OpenPeerAsync(new ManualTime());
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, new ManualTime());
         peer.Network.HoldReplies();
         using var cancellation = new CancellationTokenSource();
         var acquire = peer.Locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
@@ -87,7 +87,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     [Fact]
     public async Task Canceled_acquire_that_got_a_conflict_leaves_nothing_to_sweep()
     {
-        await using var peer = await OpenPeerAsync(new ManualTime());
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, new ManualTime());
         await using var others = Providers.Open(Server);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var requests = peer.Network.ScriptCalls;
@@ -108,7 +108,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     public async Task Release_is_resent_if_the_connection_drops_while_its_script_is_loaded()
     {
         var time = new ManualTime();
-        await using var peer = await OpenPeerAsync(time);
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, time);
 
         // A waiter marks the lock, so that its release needs a script on every server.
         await using var others = Providers.Open(Server);
@@ -137,10 +137,4 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         failure.Message.ShouldContain("order:42");
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock is free");
     }
-
-    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
-    {
-        options.Ttl = TimeSpan.FromHours(1);
-        options.OperationDeadline = TimeSpan.FromSeconds(8);
-    });
 }

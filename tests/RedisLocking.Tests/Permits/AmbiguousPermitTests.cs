@@ -23,7 +23,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
-        _peer = DisposeAfterTest(await OpenPeerAsync());
+        _peer = DisposeAfterTest(await Peer.OpenForLostRepliesAsync(Server));
     }
 
     [Theory]
@@ -92,7 +92,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Permit_acquire_that_is_canceled_in_flight_is_released(string kind)
     {
-        await using var peer = await OpenPeerAsync(new ManualTime());
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, new ManualTime());
         foreach (var wait in (TimeSpan[])[TimeSpan.Zero, LongWait])
         {
             peer.Network.HoldReplies();
@@ -113,7 +113,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     public async Task Permit_release_that_never_arrives_is_resent_and_frees_the_lock(string kind)
     {
         var time = new ManualTime();
-        await using var peer = await OpenPeerAsync(time);
+        await using var peer = await Peer.OpenForLostRepliesAsync(Server, time);
         var lease = await CreateLock(peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = peer.Network.DetainNextRequestContaining("{catalog}");
 
@@ -137,10 +137,4 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
-
-    private Task<Peer> OpenPeerAsync(ManualTime? time = null) => Peer.OpenAsync(Server, time: time, configure: options =>
-    {
-        options.Ttl = TimeSpan.FromHours(1);
-        options.OperationDeadline = TimeSpan.FromSeconds(8);
-    });
 }

@@ -75,6 +75,13 @@ internal sealed class Peer : IAsyncDisposable
         return new Peer(locks, measured, network, time, providerId, prefix);
     }
 
+    /// <summary>Opens a peer for a test of lost calls or replies. Its leases outlast the test, so an expiration can't be mistaken for a cleanup.</summary>
+    public static Task<Peer> OpenForLostRepliesAsync(RedisServer server, ManualTime? time = null) => OpenAsync(server, time: time, configure: options =>
+    {
+        options.Ttl = TimeSpan.FromHours(1);
+        options.OperationDeadline = TimeSpan.FromSeconds(8);
+    });
+
     /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
     public double CountHandoffs(string handoffType, string kind = "mutex") =>
         Measured.Sum("redislocking.handoffs", $"redislocking.handoff={handoffType} redislocking.lock.kind={kind}");
