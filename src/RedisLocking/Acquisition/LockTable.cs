@@ -138,13 +138,14 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Adds a coordinator for a lease ID that already holds the lock in Redis, and returns its lease.</summary>
-    public RedisLease Adopt(LockKind kind, LockKeys keys, LeaseTerms terms, string leaseId, TimeSpan deadline, FencingToken token)
+    /// <remarks>The lease's TTL is measured from <paramref name="sentAt"/>.</remarks>
+    public RedisLease Adopt(LockKind kind, LockKeys keys, LeaseTerms terms, string leaseId, TimeSpan sentAt, FencingToken token)
     {
         var stripe = GetStripe(keys.Name);
         var created = new LockCoordinator(kind, stripe, keys, terms);
         lock (stripe.Gate)
             stripe.Add_NeedsGate(created);
-        return created.Adopt(leaseId, deadline, token);
+        return created.Adopt(leaseId, sentAt, token);
     }
 
     /// <summary>Returns the active lock entries that have a lease.</summary>

@@ -94,8 +94,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
                 + "Another caller might hold the lock.");
         }
 
-        var deadline = LeaseClock.GetDeadline(renewedAt.Value, grant.Ttl);
-        return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, deadline, grant.Token);
+        return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, renewedAt.Value, grant.Token);
     }
 
     private void SweepAfterFailedRelease()

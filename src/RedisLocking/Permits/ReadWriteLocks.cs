@@ -58,8 +58,7 @@ internal sealed class ReadWriteLocks
         if (token is not { } granted)
             return null;
 
-        var leaseDeadline = LeaseClock.GetDeadline(lastSentAt, writer.Ttl);
-        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, readerId, leaseDeadline, granted);
+        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, readerId, lastSentAt, granted);
 
         Task<long> SendAsync(TimeSpan deadline)
         {

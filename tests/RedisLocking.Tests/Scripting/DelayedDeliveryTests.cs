@@ -87,17 +87,22 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
             (await _process.GetOutcomeAsync(call)).ShouldStartWith(expected, customMessage: call);
     }
 
-    [Fact]
-    public async Task Grant_that_Redis_lost_before_its_delivery_is_reported_as_lost_before_its_first_regular_renewal()
+    [Theory]
+    [InlineData("mutex", null)]
+    [InlineData("downgrade", "write-lock")]
+    [InlineData("hold-detached", "detached")]
+    public async Task Grant_that_Redis_lost_before_its_delivery_is_reported_as_lost_before_its_first_regular_renewal(string call, string? previousCall)
     {
-        await ReceiveWhileBlockedAsync(["mutex"]);
-        await Server.CliAsync("DEL", "locks:{mutex}");
+        if (previousCall is not null)
+            await _process.CallAsync(previousCall, "order");
+        await ReceiveWhileBlockedAsync(call, ["order"]);
+        await Server.CliAsync("FLUSHALL");
         await UnblockAfterAsync(BeyondDeadline);
-        await _process.ShouldSucceedAsync("mutex");
+        await _process.ShouldSucceedAsync("order");
 
         await _process.AdvanceAsync(TimeSpan.FromMilliseconds(10));
 
-        await Eventually.BecomesTrueAsync(() => _process.IsLostAsync("mutex"), "the lease is lost");
+        await Eventually.BecomesTrueAsync(() => _process.IsLostAsync("order"), "the lease is lost");
     }
 
     [Fact]

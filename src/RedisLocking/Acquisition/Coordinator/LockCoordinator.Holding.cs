@@ -32,7 +32,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     private TimeSpan InitialTtl => Session?.Ttl ?? _terms.Ttl;
 
     /// <summary>Creates a lock entry and a lease for an ID that holds the lock in Redis but that this coordinator didn't acquire.</summary>
-    public RedisLease Adopt(string leaseId, TimeSpan deadline, FencingToken token)
+    public RedisLease Adopt(string leaseId, TimeSpan sentAt, FencingToken token)
     {
         LockEntry entry;
         RedisLease lease;
@@ -40,7 +40,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         {
             _id = leaseId;
             MoveTo_NeedsGate(Stage.Held);
-            entry = new LockEntry(this, leaseId, _terms, deadline);
+            entry = CreateEntry(leaseId, sentAt);
             _entry = entry;
             lease = CreateLease_NeedsGate(entry, token, Now);
         }
@@ -173,12 +173,8 @@ internal partial class LockCoordinator : ILockEntryOwner
     /// <param name="handoffKind">The kind of handoff, for metrics, or null if the lock was free.</param>
     private Step CreateEntry_NeedsGate(string id, TimeSpan sentAt, long firstToken, int tokenCount, string? handoffKind)
     {
-        var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
-        var entry = new LockEntry(this, id, _terms, deadline)
-        {
-            IsContended = handoffKind is not null,
-            WasGrantedLate = Now > sentAt + _kind.Store.OperationDeadline,
-        };
+        var entry = CreateEntry(id, sentAt);
+        entry.IsContended = handoffKind is not null;
 
         // The reply might have arrived after the TTL had already expired.
         if (entry.IsInvalid)
@@ -196,6 +192,12 @@ internal partial class LockCoordinator : ILockEntryOwner
 
         MoveTo_NeedsGate(Stage.Acknowledging);
         return Step.Acknowledge(entry, handoffKind);
+    }
+
+    private LockEntry CreateEntry(string id, TimeSpan sentAt)
+    {
+        var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
+        return new LockEntry(this, id, _terms, deadline) { WasGrantedLate = Now > sentAt + _kind.Store.OperationDeadline };
     }
 
     private Step AcceptGrant_NeedsGate(LockEntry entry, string? handoffKind)

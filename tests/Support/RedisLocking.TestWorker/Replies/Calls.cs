@@ -80,11 +80,14 @@ internal sealed class Calls
         "max-hold" => await AcquireAsync(_locks.Mutex(name, ShortMaxHold), name, wait),
         "permit" => await AcquireAsync(_locks.Semaphore(name, 1), name, wait),
         "read-lock" => await AcquireAsync(_locks.ReadLock(name), name, wait),
+        "write-lock" => await AcquireAsync(_locks.WriteLock(name), name, wait),
+        "downgrade" => await KeepAsync(name, ((IReadWriteLease)_leases[name]).DowngradeAsync()),
         "multiple-locks" => await AcquireAsync(_locks.AllOf(name, $"{name}:second"), name, wait),
         "release" => await ReleaseAsync(name),
         "detached" => await AcquireDetachedAsync(name),
         "detach" => await _leases[name].DetachAsync() is not null,
         "check-detached" => await _locks.Attach(_handles[name]).CheckAsync() is not null,
+        "hold-detached" => await KeepAsync(name, _locks.Attach(_handles[name]).HoldAsync()),
         "dispose" => await DisposeProviderAsync(),
         "session" => await _locks.OpenSessionAsync() is not null,
         "leader" => await _locks.Election(name).GetLeaderAsync() is null,
@@ -110,6 +113,12 @@ internal sealed class Calls
 
         lease.ThrowIfLost();
         _leases[name] = lease;
+        return true;
+    }
+
+    private async Task<bool> KeepAsync(string name, ValueTask<ILockLease> lease)
+    {
+        _leases[name] = await lease;
         return true;
     }
 
