@@ -129,6 +129,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
         return CanWaitOutOverload(overrun) ? now + store.OperationDeadline : null;
     }
 
+    /// <summary>Returns whether the deadline of a call has passed, which can happen while its reply waits for a thread.</summary>
+    public bool IsPastDeadline(TimeSpan sentAt) => Host.Clock.Now > sentAt + store.OperationDeadline;
+
     /// <inheritdoc cref="PassBudget.RecordRoundTrip"/>
     public void RecordRoundTrip(TimeSpan sentAt, TimeSpan repliedAt) => services.PassBudget.RecordRoundTrip(sentAt, repliedAt);
 

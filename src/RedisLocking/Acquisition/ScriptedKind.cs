@@ -24,8 +24,7 @@ internal abstract class ScriptedKind(string name, string idSuffix, LockStore sto
     /// <exception cref="StoreFailure">The reply is too old.</exception>
     public void ThrowIfStale(TimeSpan sentAt, TimeSpan ttl)
     {
-        var elapsed = Host.Clock.Now - sentAt;
-        if (elapsed <= store.OperationDeadline || elapsed <= ttl / 2)
+        if (!IsPastDeadline(sentAt) || Host.Clock.Now - sentAt <= ttl / 2)
             return;
 
         var reason = $"the reply took longer than half of the TTL of {ttl.TotalMilliseconds:0} ms";

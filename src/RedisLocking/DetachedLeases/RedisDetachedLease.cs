@@ -60,7 +60,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var renewedAt = await SendRenewalAsync().ConfigureAwait(false);
+        var renewedAt = await RenewCoreAsync().ConfigureAwait(false);
         return renewedAt is not null;
     }
 
@@ -85,7 +85,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     public async ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var renewedAt = await SendRenewalAsync().ConfigureAwait(false);
+        var renewedAt = await RenewCoreAsync().ConfigureAwait(false);
         if (renewedAt is null)
         {
             throw new LockLostException(
@@ -114,7 +114,19 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         return call.Result;
     }
 
-    /// <summary>Renews the lease. Returns the time at which the call was sent, or null if Redis no longer has the lease.</summary>
+    /// <summary>Renews the lease. Returns the time from which its TTL is measured, or null if Redis no longer has the lease.</summary>
+    private async Task<TimeSpan?> RenewCoreAsync()
+    {
+        if (await SendRenewalAsync().ConfigureAwait(false) is not { } sentAt)
+            return null;
+        if (services.Host.Clock.Now < LeaseClock.GetDeadline(sentAt, grant.Ttl))
+            return sentAt;
+
+        // The reply has taken the entire TTL, for example by waiting for a thread. The lease has probably expired, unless another process is renewing it too.
+        return await SendRenewalAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Sends one renewal. Returns the time at which it was sent, or null if Redis no longer has the lease.</summary>
     private async Task<TimeSpan?> SendRenewalAsync()
     {
         var call = new DetachedCall(keys, LeaseId, new BatchedTerms(LeaseClock.ToMilliseconds(grant.Ttl), TokenCount: 0), services.Host.Clock);

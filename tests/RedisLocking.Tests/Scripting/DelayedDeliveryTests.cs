@@ -88,6 +88,23 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
     }
 
     [Theory]
+    [InlineData("renew-detached", true, "ok")]
+    [InlineData("renew-detached", false, "conflict")]
+    [InlineData("hold-detached", true, "ok")]
+    [InlineData("hold-detached", false, nameof(LockLostException))]
+    public async Task Renewal_of_a_detached_lease_is_repeated_if_it_is_delivered_after_its_TTL(string call, bool stillExists, string expected)
+    {
+        await _process.CallAsync("detached", "order");
+        await ReceiveWhileBlockedAsync(call, ["order"]);
+        if (!stillExists)
+            await Server.CliAsync("FLUSHALL");
+
+        await UnblockAfterAsync(LeaseOptions.DefaultTtl);
+
+        (await _process.GetOutcomeAsync("order")).ShouldStartWith(expected);
+    }
+
+    [Theory]
     [InlineData("mutex", null)]
     [InlineData("downgrade", "write-lock")]
     [InlineData("hold-detached", "detached")]

@@ -197,7 +197,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     private LockEntry CreateEntry(string id, TimeSpan sentAt)
     {
         var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
-        return new LockEntry(this, id, _terms, deadline) { WasGrantedLate = Now > sentAt + _kind.Store.OperationDeadline };
+        return new LockEntry(this, id, _terms, deadline) { WasGrantedLate = _kind.IsPastDeadline(sentAt) };
     }
 
     private Step AcceptGrant_NeedsGate(LockEntry entry, string? handoffKind)

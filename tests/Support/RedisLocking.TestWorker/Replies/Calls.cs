@@ -87,6 +87,7 @@ internal sealed class Calls
         "detached" => await AcquireDetachedAsync(name),
         "detach" => await _leases[name].DetachAsync() is not null,
         "check-detached" => await _locks.Attach(_handles[name]).CheckAsync() is not null,
+        "renew-detached" => await _locks.Attach(_handles[name]).RenewAsync(),
         "hold-detached" => await KeepAsync(name, _locks.Attach(_handles[name]).HoldAsync()),
         "dispose" => await DisposeProviderAsync(),
         "session" => await _locks.OpenSessionAsync() is not null,
@@ -116,9 +117,11 @@ internal sealed class Calls
         return true;
     }
 
-    private async Task<bool> KeepAsync(string name, ValueTask<ILockLease> lease)
+    private async Task<bool> KeepAsync(string name, ValueTask<ILockLease> pendingLease)
     {
-        _leases[name] = await lease;
+        var lease = await pendingLease;
+        lease.ThrowIfLost();
+        _leases[name] = lease;
         return true;
     }
 
