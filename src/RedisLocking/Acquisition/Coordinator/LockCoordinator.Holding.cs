@@ -165,13 +165,13 @@ internal partial class LockCoordinator : ILockEntryOwner
     {
     }
 
-    /// <summary>Creates the lock entry after Redis has granted the lock to a call that was sent at <paramref name="sentAt"/>.</summary>
+    /// <summary>Creates the lock entry after Redis has granted the lock. The turn starts once any required replicas have acknowledged the grant.</summary>
     /// <param name="id">The lease ID that holds the lock.</param>
     /// <param name="sentAt">The time from which the lease's TTL is measured.</param>
     /// <param name="firstToken">The first of the consecutive fencing tokens that the call reserved.</param>
     /// <param name="tokenCount">The number of reserved tokens.</param>
     /// <param name="handoffKind">The kind of handoff, for metrics, or null if the lock was free.</param>
-    private Step CreateEntry_NeedsGate(string id, TimeSpan sentAt, long firstToken, int tokenCount, string? handoffKind)
+    private Step HandleGrant_NeedsGate(string id, TimeSpan sentAt, long firstToken, int tokenCount, string? handoffKind)
     {
         var entry = CreateEntry(id, sentAt);
         entry.IsContended = handoffKind is not null;

@@ -12,7 +12,7 @@ internal partial class LockCoordinator
     {
         Step step;
         lock (_stripe.Gate)
-            step = CreateEntry_NeedsGate(_id, sentAt, token, tokenCount: 1, handoffKind: null);
+            step = HandleGrant_NeedsGate(_id, sentAt, token, tokenCount: 1, handoffKind: null);
         Execute(step);
     }
 

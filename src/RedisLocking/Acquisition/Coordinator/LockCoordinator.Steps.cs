@@ -45,7 +45,7 @@ internal partial class LockCoordinator
         lock (_stripe.Gate)
         {
             if (reply.IsHeld)
-                step = CreateEntry_NeedsGate(id, sentAt, reply.Token, tokenCount: 1, handoffKind: null);
+                step = HandleGrant_NeedsGate(id, sentAt, reply.Token, tokenCount: 1, handoffKind: null);
             else
                 step = RetryAttempt_NeedsGate(failure);
         }

@@ -200,7 +200,7 @@ internal partial class LockCoordinator : IWakeable
                 string? handoffKind = null;
                 if (!joinsQueue)
                     handoffKind = _queueEntry.HasHandoff ? LockResults.Remote : LockResults.Promoted;
-                return CreateEntry_NeedsGate(id, sentAt, token, reply.TokenCount, handoffKind);
+                return HandleGrant_NeedsGate(id, sentAt, token, reply.TokenCount, handoffKind);
             case AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed:
                 _queueEntry.OnQueued(sentAt, Now, reply.HolderTtl);
                 RecordIfLate_NeedsGate(sentAt);

@@ -209,7 +209,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         lock (_stripe.Gate)
         {
             if (reply.Status == AcquireStatus.Granted)
-                step = CreateEntry_NeedsGate(_id, _sentAt, reply.FirstToken, _reservedTokenCount, handoffKind: null);
+                step = HandleGrant_NeedsGate(_id, _sentAt, reply.FirstToken, _reservedTokenCount, handoffKind: null);
             else
                 step = HandleConflict_NeedsGate(Now + reply.HolderTtl);
         }
