@@ -112,17 +112,20 @@ internal sealed class Calls
         if (lease is null)
             return false;
 
-        lease.ThrowIfLost();
-        _leases[name] = lease;
+        Keep(name, lease);
         return true;
     }
 
     private async Task<bool> KeepAsync(string name, ValueTask<ILockLease> pendingLease)
     {
-        var lease = await pendingLease;
+        Keep(name, await pendingLease);
+        return true;
+    }
+
+    private void Keep(string name, ILockLease lease)
+    {
         lease.ThrowIfLost();
         _leases[name] = lease;
-        return true;
     }
 
     private async Task<bool> AcquireDetachedAsync(string name)
