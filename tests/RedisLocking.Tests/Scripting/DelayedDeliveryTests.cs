@@ -104,6 +104,26 @@ public sealed class DelayedDeliveryTests : DedicatedRedisTestBase
         (await _process.GetOutcomeAsync("order")).ShouldStartWith(expected);
     }
 
+    [Fact]
+    public async Task Renewal_of_a_detached_lease_is_repeated_only_once()
+    {
+        await _process.CallAsync("detached", "order");
+        await ReceiveWhileBlockedAsync("renew-detached", ["order"]);
+        var secondRenewalHeld = _network.HoldRequestsFromNextScriptCall();
+        await UnblockAfterAsync(LeaseOptions.DefaultTtl);
+        await secondRenewalHeld;
+        await _process.BlockPoolAsync();
+        _network.PassRequests();
+        await _process.ReceiveRepliesAsync();
+        var scriptCalls = _network.ScriptCalls;
+
+        await UnblockAfterAsync(LeaseOptions.DefaultTtl);
+
+        // Another process might be renewing the lease, so the call doesn't fail.
+        await _process.ShouldSucceedAsync("order");
+        _network.ScriptCalls.ShouldBe(scriptCalls);
+    }
+
     [Theory]
     [InlineData("mutex", null)]
     [InlineData("downgrade", "write-lock")]
