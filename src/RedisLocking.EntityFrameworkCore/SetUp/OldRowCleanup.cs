@@ -29,7 +29,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
             return 0;
 
         var tables = LockingTables.Get(connection.Context);
-        if (await tables.IsDatabaseFileMissingAsync(connection.Context, cancellationToken).ConfigureAwait(false))
+        if (tables.IsDatabaseFileMissing(connection.Context))
             return 0;
 
         await connection.Context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);

@@ -51,26 +51,12 @@ internal sealed class LockingTables
 
     /// <summary>Determines whether the database is a SQLite file that doesn't exist. Call this before opening a connection in the background.</summary>
     /// <remarks>Opening the connection would create the file, and EF Core turns on WAL mode only for a file that it creates itself.</remarks>
-    public async Task<bool> IsDatabaseFileMissingAsync(DbContext context, CancellationToken cancellationToken)
-    {
-        if (Provider.Dialect != SqlFenceDialect.Sqlite)
-            return false;
-
-        try
-        {
-            return !await context.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is DbException or InvalidOperationException)
-        {
-            // EF Core checks with a read-only connection, which an interceptor might not support. Any other error recurs on the context's connection.
-            return false;
-        }
-    }
+    public bool IsDatabaseFileMissing(DbContext context) => Provider.Dialect == SqlFenceDialect.Sqlite && SqliteFile.IsMissing(context);
 
     /// <summary>Queries the fence table. Returns an error message with its remedy, or null if the table is usable.</summary>
     public async Task<string?> FindFenceTableErrorAsync(IRelationalConnection connection, CancellationToken cancellationToken)
     {
-        if (await IsDatabaseFileMissingAsync(connection.Context, cancellationToken).ConfigureAwait(false))
+        if (IsDatabaseFileMissing(connection.Context))
             return "Its SQLite file does not exist or cannot be opened. Check the path, and apply the migrations or call EnsureCreated before startup.";
 
         await connection.OpenAsync(cancellationToken, errorsExpected: true).ConfigureAwait(false);

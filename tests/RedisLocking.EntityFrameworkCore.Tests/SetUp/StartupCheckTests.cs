@@ -1,3 +1,4 @@
+using System.Data;
 using System.Globalization;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -11,6 +12,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 [Tier.Unit]
 public sealed class StartupCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
+    private const string InsertOldRowSql = "INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES ('old', 1, 'id', '2020-01-01')";
+
     // Excludes the warning about other connections, because the test assembly itself opens connections outside of EF Core.
     private int ReportCount => Log.Lines.Count - Log.CountEvent(LogEventIds.OtherConnections);
 
@@ -149,9 +152,46 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         await connection.OpenAsync();
         await using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlite(connection).IgnoreManyProviders().Options);
         await db.Database.ExecuteSqlRawAsync(db.Database.GenerateCreateScript());
-        await db.Database.ExecuteSqlRawAsync("INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES ('old', 1, 'id', '2020-01-01')");
+        await db.Database.ExecuteSqlRawAsync(InsertOldRowSql);
         var services = NewServices().AddDbContext<ShopDb>(
             options => (suppliesConnection ? options.UseSqlite(connection) : options.UseSqlite(connectionString)).IgnoreManyProviders());
+
+        var provider = await CheckAsync(services.AddFence<ShopDb>());
+
+        (await CleanUpAsync(provider)).ShouldBe(1);
+        ReportCount.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Application_can_write_to_a_shared_SQLite_cache_that_it_opens_during_the_check()
+    {
+        var database = await Databases.NewAsync(Provider.Sqlite);
+        var connectionString = $"{database.ConnectionString};Cache=Shared;Pooling=False";
+        await using (var previousRun = (database with { ConnectionString = connectionString }).NewShop())
+            await previousRun.Database.EnsureCreatedAsync();
+        await using var worker = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlite(connectionString).IgnoreManyProviders().Options);
+        var services = NewServices().AddDbContext<ShopDb>(options => options
+            .UseSqlite(connectionString)
+            .LogTo(_ => worker.Database.OpenConnection(), [RelationalEventId.ConnectionOpened])
+            .IgnoreManyProviders());
+
+        await CheckAsync(services.AddFence<ShopDb>());
+
+        worker.Database.GetDbConnection().State.ShouldBe(ConnectionState.Open);
+        worker.Add(new Product { Id = Id });
+        (await worker.SaveChangesAsync()).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task SQLite_database_is_cleaned_up_if_an_interceptor_sets_its_path_and_rejects_synchronous_calls()
+    {
+        var database = await Databases.NewAsync(Provider.Sqlite);
+        await using var db = database.NewShop();
+        await db.Database.EnsureCreatedAsync();
+        await db.Database.ExecuteSqlRawAsync(InsertOldRowSql);
+        var placeholder = await Databases.NewAsync(Provider.Sqlite);
+        var services = NewServices().AddDbContext<ShopDb>(
+            options => placeholder.Configure(options.AddInterceptors(new AsyncTenantSelector(database.ConnectionString))));
 
         var provider = await CheckAsync(services.AddFence<ShopDb>());
 
@@ -170,7 +210,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
     [Theory]
     [InlineData(ServiceLifetime.Singleton, 0)]
-    [InlineData(ServiceLifetime.Scoped, 4)] // Each first checks with a separate connection whether the file exists.
+    [InlineData(ServiceLifetime.Scoped, 2)]
     public async Task Table_check_and_cleanup_open_the_connection_unless_the_context_is_a_singleton(ServiceLifetime lifetime, int expectedOpenCount)
     {
         var openCount = 0;
