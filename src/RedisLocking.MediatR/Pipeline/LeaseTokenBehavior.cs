@@ -16,18 +16,20 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
 {
     private static readonly bool HasLock = typeof(TRequest).HasLock();
 
+    /// <summary>Gets a value indicating whether a <see cref="StepObserver{TRequest, TResponse}"/> already holds the lock for the handler.</summary>
+    public bool FollowsObserver { get; init; }
+
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        // Use the innermost request of this type, because a nested request of the same type has its own lease or none.
-        var message = HasLock ? RunningMessage.FindInnermost<TRequest>() : null;
+        var message = HasLock ? RunningMessage.FindInnermost(request) : null;
         message?.IsHandlerPending = false;
         return message?.Lease is null ? next(cancellationToken) : HandleAsync(next, message, cancellationToken);
     }
 
-    private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
+    private async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
-        using var step = locked.StartStep();
-        if (step is null)
+        using var step = FollowsObserver ? null : locked.StartStep();
+        if (locked.HaveStepsCompleted)
             return await next(cancellationToken).ConfigureAwait(false);
 
         locked.PassedCancellationToken = cancellationToken;

@@ -68,6 +68,7 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
             throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest));
 
         var message = _locks.CreateRunningMessage(request, scope, cancellationToken);
+        message.SentMessage = request;
         message.IsHandlerPending = ObservesHandler;
         message.IsHandlerObserved = ObservesHandler;
         return message.HandleAsync(token => next(token), _onConflict);

@@ -80,7 +80,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
 
         behaviors.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
         var pipeline = AddObservers(behaviors);
-        pipeline.Add(new LeaseTokenBehavior<TRequest, TResponse>());
+        pipeline.Add(new LeaseTokenBehavior<TRequest, TResponse> { FollowsObserver = pipeline is [.., StepObserver<TRequest, TResponse>] });
         ObserveHandler(pipeline);
         return pipeline;
     }

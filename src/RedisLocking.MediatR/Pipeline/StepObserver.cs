@@ -39,7 +39,7 @@ internal sealed class StepObserver<TRequest, TResponse>(StepObserver<TRequest, T
     {
         // A behavior that passes the work to a background queue loses the async flow, so only the first observer can rely on it.
         if (isFirst)
-            run.Message = RunningMessage.FindInnermost<TRequest>();
+            run.Message = RunningMessage.FindInnermost(request);
         if (isLast)
             run.HasHandlerStarted = true;
 

@@ -177,7 +177,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     {
         Start(setup: setup);
         var queue = Channel.CreateUnbounded<Func<Task>>();
-        _script.Behave = next => queue.Writer.WriteAsync(keepsAsyncFlow ? BindToCurrentFlow(next) : next).AsTask();
+        _script.Behave = next => queue.Writer.WriteAsync(keepsAsyncFlow ? BindToFlow(ExecutionContext.Capture()!, next) : next).AsTask();
         var runs = 0;
 
         for (var attempt = 0; attempt < 2; attempt++)
@@ -190,6 +190,28 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         runs.ShouldBe(2);
         _log.Lines.ShouldHaveSingleItem();
         _log.CountEvent(HandlerStartedAfterRelease).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(Setup.Default, false)]
+    [InlineData(Setup.Default, true)]
+    [InlineData(Setup.AddLockingFirst, false)]
+    [InlineData(Setup.OlderCalls, false)]
+    public async Task Behavior_that_waits_for_a_worker_with_the_async_flow_of_a_previous_request_logs_no_warning(Setup setup, bool reusesRequest)
+    {
+        Start(configuration => (setup == Setup.AddLockingFirst ? configuration.AddLocking() : configuration).AddOpenBehavior(typeof(Scripted<,>)), setup);
+        ExecutionContext? flowOfWorker = null;
+        _script.Behave = next =>
+        {
+            flowOfWorker ??= ExecutionContext.Capture()!;
+            return BindToFlow(flowOfWorker, next)();
+        };
+        var first = new Plain("a", () => _app.ShouldBeHeldAsync("a"));
+
+        await SendAsync(first);
+        await SendAsync(reusesRequest ? first : first with { });
+
+        _log.Lines.ShouldBeEmpty();
     }
 
     [Fact]
@@ -297,16 +319,12 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         await _script.Abandoned!.WithTestTimeout();
     }
 
-    private static Func<Task> BindToCurrentFlow(Func<Task> work)
+    private static Func<Task> BindToFlow(ExecutionContext flow, Func<Task> work) => () =>
     {
-        var flow = ExecutionContext.Capture()!;
-        return () =>
-        {
-            var task = Task.CompletedTask;
-            ExecutionContext.Run(flow, _ => task = work(), state: null);
-            return task;
-        };
-    }
+        var task = Task.CompletedTask;
+        ExecutionContext.Run(flow, _ => task = work(), state: null);
+        return task;
+    };
 
     private void Start(Action<MediatRServiceConfiguration>? configure = null, Setup setup = Setup.Default)
     {

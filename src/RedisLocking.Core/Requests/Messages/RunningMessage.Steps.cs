@@ -14,9 +14,21 @@ internal sealed partial class RunningMessage
     /// <summary>Gets or sets the cancellation token that the behaviors have passed to the handler.</summary>
     public CancellationToken PassedCancellationToken { get; set; }
 
-    /// <summary>Returns the innermost message of a type in the current async flow, even if it has completed.</summary>
-    public static RunningMessage? FindInnermost<TMessage>() =>
-        FindIncludingEnded(static request => request is RunningMessage && request.MessageType == typeof(TMessage)) as RunningMessage;
+    /// <summary>Gets or sets the object that was sent through the pipeline. It can be a wrapper of the message that has the lock.</summary>
+    public object? SentMessage { get; set; }
+
+    /// <summary>Gets a value indicating whether it's too late to start a step, because the pipeline has returned and no step is running.</summary>
+    public bool HaveStepsCompleted => _steps.Completion.IsCompleted;
+
+    /// <summary>Returns the innermost state of a sent message in the current async flow, even if it has completed.</summary>
+    /// <remarks>The type doesn't identify the message, because the worker of a queue can inherit the async flow of a previous message of that type.</remarks>
+    public static RunningMessage? FindInnermost<TMessage>(TMessage sent)
+    {
+        return FindIncludingEnded(request => request is RunningMessage message && request.MessageType == typeof(TMessage) && IsSent(message)) as RunningMessage;
+
+        // A struct is copied, so only its value identifies it.
+        bool IsSent(RunningMessage message) => typeof(TMessage).IsValueType ? Equals(message.SentMessage, sent) : ReferenceEquals(message.SentMessage, sent);
+    }
 
     /// <summary>Holds the locks until the result is disposed. If it's too late for that, logs a warning and returns null.</summary>
     public IDisposable? StartStep()
@@ -35,7 +47,7 @@ internal sealed partial class RunningMessage
         if (PassedCancellationToken.IsCancellationRequested)
             await _steps.Completion.WaitAsync(CancellationGracePeriod, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        if (_steps.Completion.IsCompleted || Lease is null)
+        if (HaveStepsCompleted || Lease is null)
             await base.EndAsync(leaseScope).ConfigureAwait(false);
         else
             await ContinueWithoutSenderAsync(leaseScope).ConfigureAwait(false);
@@ -64,7 +76,7 @@ internal sealed partial class RunningMessage
             // The limit keeps a hung handler from blocking its lock forever.
             var limit = Lease!.Ttl ?? LeaseOptions.DefaultTtl;
             await _steps.Completion.WaitAsync(limit, _locks.Time, GetSharedLeaseEnded(Lease)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!_steps.Completion.IsCompleted)
+            if (!HaveStepsCompleted)
                 Logger?.HandlerOutlivedLock(Name);
         }
         finally
