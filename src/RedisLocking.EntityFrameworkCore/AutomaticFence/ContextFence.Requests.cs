@@ -24,6 +24,16 @@ internal sealed partial class ContextFence
         }
     }
 
+    /// <summary>Fences the changes of a handler whose sender has stopped waiting, including its future changes.</summary>
+    public void OnRequestAbandoned(RunningRequest request)
+    {
+        List<HeldLock> locks = [.. HeldLock.From(request)];
+        foreach (var held in locks)
+            held.IsNeededAfterRequest = true;
+        if (locks.Count > 0)
+            _entityTracker.AbandonedHandlers.Add(request);
+    }
+
     /// <summary>Tracks what a completed request leaves uncommitted in the context. Returns whether it leaves unsaved changes.</summary>
     /// <param name="request">The request that has completed.</param>
     /// <param name="belongsToScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
@@ -32,11 +42,14 @@ internal sealed partial class ContextFence
     {
         WarnOfOpenConnection(request);
         List<HeldLock> locks = [.. HeldLock.From(request)];
+        var abandonedHandler = _entityTracker.AbandonedHandlers.Find(request);
 
         // The transaction of an enclosing [Fenced] handler already guards the changes that a nested fenced request leaves.
         var isStillGuarded = request.IsFenced && FencedHandlers.IsRunningInDatabaseOf(Context);
         var hasUnsaved = false;
-        if (belongsToScope && locks.Count > 0 && !isStillGuarded)
+        if (abandonedHandler is not null)
+            hasUnsaved = _entityTracker.AbandonedHandlers.OnCompleted(abandonedHandler);
+        else if (belongsToScope && locks.Count > 0 && !isStillGuarded)
             hasUnsaved = _entityTracker.TrackUnsavedChanges(request, locks);
         else if (request is RunningLease && locks.Count > 0)
             hasUnsaved = _entityTracker.TrackUnsavedChangesWithoutDetection(request, locks);
@@ -53,7 +66,7 @@ internal sealed partial class ContextFence
 
         // A later save is still fenced if the enclosing requests have the same leases.
         var enclosingLocks = RunningRequest.InCurrentFlow().Where(other => other != request).SelectMany(HeldLock.From);
-        if (!belongsToScope && locks.Except(enclosingLocks).Any())
+        if (!belongsToScope && abandonedHandler is null && locks.Except(enclosingLocks).Any())
             _entityTracker.WatchForLateSave(request);
         return false;
 
@@ -63,6 +76,10 @@ internal sealed partial class ContextFence
     /// <inheritdoc cref="LockedEntityTracker.CapturePriorChanges"/>
     public void CapturePriorChanges(RunningLease call, bool hasWorkStarted, object? changedEntity) =>
         _entityTracker.CapturePriorChanges(call, hasWorkStarted, changedEntity);
+
+    /// <inheritdoc cref="AbandonedHandlerTracker.CapturePriorEntities"/>
+    public void CapturePriorEntities(RunningRequest message, object? changedEntity) =>
+        _entityTracker.AbandonedHandlers.CapturePriorEntities(message, changedEntity);
 
     /// <inheritdoc cref="OldEntityTracker.Watch"/>
     public void WatchOldEntities(RunningRequest request) => _entityTracker.OldEntities.Watch(request);

@@ -21,6 +21,9 @@ internal static class EntryReader
     public static bool HasChanges(IUpdateEntry entry) =>
         entry.EntityState != EntityState.Unchanged || entry.EntityType.GetFlattenedProperties().Any(property => DiffersFromSnapshot(entry, property));
 
+    /// <summary>Returns whether the entity's properties contain all of its values. They don't include the elements of a complex collection.</summary>
+    public static bool IsComparable(IUpdateEntry entry) => !entry.EntityType.GetFlattenedComplexProperties().Any(property => property.IsCollection);
+
     /// <summary>Returns whether change detection would mark the property as modified.</summary>
     public static bool DiffersFromSnapshot(IUpdateEntry entry, IProperty property)
     {

@@ -18,21 +18,24 @@ internal sealed class LockedEntityTracker(DbContext context)
     private ImmutableList<UnsavedChanges> _unsaved = [];
     private CompletedRequest? _watchedRequest;
     private bool _hasCheckedSave;
+    private List<HeldLock> _locksOfAbandonedHandlers = [];
 
     // The keys are weak, because the context isn't notified when a call completes without having used it.
     private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
 
     public OldEntityTracker OldEntities { get; } = new(context);
 
-    public bool HasUnsaved => _unsaved.Exists(static changes => changes.IsFenced);
+    public AbandonedHandlerTracker AbandonedHandlers { get; } = new(context);
 
-    /// <summary>Returns the locks of completed requests whose changes are still unsaved. The save that writes those changes is also fenced.</summary>
+    public bool HasUnsaved => !AbandonedHandlers.IsEmpty || _unsaved.Exists(static changes => changes.IsFenced);
+
+    /// <summary>Returns the locks of completed or abandoned requests whose changes are still unsaved. The save that writes them is also fenced.</summary>
     public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
     {
         if (!_hasCheckedSave)
             ForgetSaved();
         _hasCheckedSave = true;
-        return [.. _unsaved.Select(changes => changes.Lock)];
+        return [.. _unsaved.Select(changes => changes.Lock), .. _locksOfAbandonedHandlers];
     }
 
     /// <summary>Makes the next command of a save examine the tracked entities again.</summary>
@@ -49,12 +52,14 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// </summary>
     public void ForgetSaved()
     {
-        if (_unsaved.Count == 0)
+        _locksOfAbandonedHandlers.Clear();
+        if (_unsaved.IsEmpty && AbandonedHandlers.IsEmpty)
             return;
 
         // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
         ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
+        _locksOfAbandonedHandlers = AbandonedHandlers.FindLocks(unsaved);
     }
 
     public void Clear()
@@ -62,6 +67,8 @@ internal sealed class LockedEntityTracker(DbContext context)
         _unsaved = [];
         _priorChanges = null;
         _watchedRequest = null;
+        _locksOfAbandonedHandlers.Clear();
+        AbandonedHandlers.Clear();
         OldEntities.Clear();
     }
 

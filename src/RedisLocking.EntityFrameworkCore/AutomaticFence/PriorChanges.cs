@@ -13,7 +13,7 @@ internal sealed class PriorChanges
     /// <param name="context">The context, which might be in use on another thread.</param>
     /// <param name="changedEntity">An entity that the call has already changed, or null.</param>
     public PriorChanges(DbContext context, object? changedEntity) => _changes = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context)
-        .Where(entry => EntryReader.HasChanges(entry) && IsComparable(entry))
+        .Where(entry => EntryReader.HasChanges(entry) && EntryReader.IsComparable(entry))
         .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
         .Select(entry => new Change(entry)));
 
@@ -22,9 +22,6 @@ internal sealed class PriorChanges
 
     /// <summary>Returns the entities that the call hasn't changed again.</summary>
     public HashSet<object> FindUntouched() => EntryReader.FindEntities(() => _changes.Where(change => change.IsUntouched()).Select(change => change.Entry));
-
-    // The flattened properties don't include the elements of a complex collection.
-    private static bool IsComparable(IUpdateEntry entry) => !entry.EntityType.GetFlattenedComplexProperties().Any(property => property.IsCollection);
 
     private sealed class Change(IUpdateEntry entry)
     {

@@ -215,7 +215,12 @@ internal sealed class ContextState
     public Task AfterSaveAsync()
     {
         Fence?.OnSaved();
-        return _saveLeases is { HasEnded: false } leases ? leases.OnSavedAsync(FindTransactionLeases()) : Task.CompletedTask;
+
+        // An abandoned handler might be completing on another thread, and deferring its release for the changes that were just saved.
+        DeferredLeaseSet? saveLeases;
+        lock (_requests)
+            saveLeases = _saveLeases;
+        return saveLeases is { HasEnded: false } ? saveLeases.OnSavedAsync(FindTransactionLeases()) : Task.CompletedTask;
     }
 
     /// <summary>Ties the locks of a request that starts inside the open transaction to that transaction.</summary>
@@ -259,12 +264,12 @@ internal sealed class ContextState
     /// <remarks>The connection then rolls back any transaction that is still open.</remarks>
     public void Reset()
     {
+        UnsubscribeFromRequests();
         _ = _outer?.DeferredLeases.ReleaseAsync();
         _ = _saveLeases?.ReleaseAsync();
         _outer = null;
         _saveLeases = null;
         _hasUnobservedCommands = false;
-        UnsubscribeFromRequests();
         Fence?.Reset();
     }
 
@@ -300,6 +305,11 @@ internal sealed class ContextState
                     work.Logger ??= FencingLog.CreateLogger(Context);
                     Fence.CapturePriorChanges(work, hasWorkStarted: true, changedEntity);
                 }
+
+                if (request.MessageType is not null)
+                    Fence?.CapturePriorEntities(request, changedEntity);
+                if (request.HasOutlivedCaller)
+                    TrackAbandonedHandler(request);
             }
         }
     }
@@ -323,9 +333,18 @@ internal sealed class ContextState
     {
         lock (_requests)
         {
-            if (!_requests.Remove(request))
+            if (!_requests.TryGetValue(request, out var callback))
                 return;
 
+            // If only the sender has stopped waiting, this method must run again when the handler completes.
+            if (request is { HasOutlivedCaller: true, HasEnded: false })
+            {
+                request.OnCompleting(callback);
+                TrackAbandonedHandler(request);
+                return;
+            }
+
+            _requests.Remove(request);
             var openTransaction = _outer is { IsOpen: true } outer ? outer : null;
 
             // If the application has committed through the driver, the deferred leases haven't been released yet.
@@ -339,13 +358,25 @@ internal sealed class ContextState
         }
     }
 
+    /// <summary>Fences the changes of a handler whose sender has stopped waiting for it, if that sender can save them.</summary>
+    private void TrackAbandonedHandler(RunningRequest request)
+    {
+        if (Fence is null || request.Transactions is not ScopeContexts scope || !scope.Owns(Context, request))
+            return;
+
+        Fence.OnRequestAbandoned(request);
+        scope.OnRequestCompleted(request);
+    }
+
     private bool IsGuardedBy(ILockLease lease) => _guarded is { } guarded && guarded.Leases.Includes(lease);
 
     /// <summary>Defers the release of a completing request's lease until its open transaction ends and its unsaved changes are saved.</summary>
     private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? openTransaction)
     {
         var scope = request.Transactions as ScopeContexts;
-        var belongsToScope = scope is not null && scope.Owns(Context, request);
+
+        // If the sender has continued, treat its contexts like those of another scope, which might be in use on another thread.
+        var belongsToScope = scope is not null && !request.HasOutlivedCaller && scope.Owns(Context, request);
         var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: openTransaction is not null);
         scope?.OnRequestCompleted(request);
         if (!request.OwnsLease)
@@ -356,7 +387,12 @@ internal sealed class ContextState
             request.DeferReleaseTo(transactionLeases);
 
         // Don't wait for a save if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
-        if (hasUnsaved && request.Failure is null)
+        var awaitsSave = hasUnsaved && request.Failure is null;
+
+        // A request that is already waiting for an abandoned handler can't borrow its lease, and its scope saves only after that wait.
+        if (awaitsSave && request.HasOutlivedCaller)
+            awaitsSave = !request.IsHandlerHung && !scope!.HasWaiterFor(request);
+        if (awaitsSave)
             _saveLeases = DeferredLeaseSet.OnRequestLeftChanges(request, _saveLeases, transactionLeases);
         else if (_saveLeases is { HasEnded: false } saveLeases)
             _ = saveLeases.OnRequestLeftNoChangesAsync(FindTransactionLeases());

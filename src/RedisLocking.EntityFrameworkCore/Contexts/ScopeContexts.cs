@@ -55,10 +55,6 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <remarks>If the completed request is an endpoint request, any scoped context can be resolved, because the tenant has been selected by then.</remarks>
     public bool Owns(DbContext context, RunningRequest completed)
     {
-        // The sender has continued, so treat its contexts like those of another scope, which might be in use on another thread.
-        if (completed.HasOutlivedCaller)
-            return false;
-
         var isEndpoint = completed is { MessageType: null } and not RunningLease;
         try
         {

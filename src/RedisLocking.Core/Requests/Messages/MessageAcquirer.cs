@@ -44,6 +44,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         var scopeLenders = applicationTransactions?.Lenders ?? [];
         DeferredLeaseSet[] lenders = transaction is null ? scopeLenders : [transaction.DeferredLeases, .. scopeLenders];
         var sharedLeases = ShareHeldLeasesOrThrow(names);
+        var scopeOfWait = Policy.Wait == TimeSpan.Zero ? null : applicationTransactions;
+        scopeOfWait?.OnWaitStarted(names);
         LockSetAttempt attempt;
         try
         {
@@ -62,6 +64,10 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
             if (logger is not null)
                 OutageLog.For(logger, unavailable, settings.Type.Name).ProceedingWithoutLock(unavailable, settings.Type.Name);
             return default; // Neither a lease nor a conflict, so the handler runs without the lock.
+        }
+        finally
+        {
+            scopeOfWait?.OnWaitEnded(names);
         }
 
         if (transaction is not null && attempt.Lease is { } lease)

@@ -56,6 +56,7 @@ internal sealed partial class RunningMessage
     private async ValueTask ContinueWithoutSenderAsync(IDisposable? leaseScope)
     {
         HasOutlivedCaller = true;
+        RunCompletionCallbacks();
 
         // Work that a behavior has moved to the background must not be canceled with the sender, or when the lock is eventually released.
         _handlerCancellation?.Dispose();
@@ -76,7 +77,8 @@ internal sealed partial class RunningMessage
             // The limit keeps a hung handler from blocking its lock forever.
             var limit = Lease!.Ttl ?? LeaseOptions.DefaultTtl;
             await _steps.Completion.WaitAsync(limit, _locks.Time, GetSharedLeaseEnded(Lease)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!HaveStepsCompleted)
+            IsHandlerHung = !HaveStepsCompleted;
+            if (IsHandlerHung)
                 Logger?.HandlerOutlivedLock(Name);
         }
         finally

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Transactions;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.Core.Requests.Transactions;
 
@@ -13,6 +14,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     private static readonly ConcurrentDictionary<Transaction, DeferredLeaseSet> LeasesByTransaction = new();
 
     private ImmutableList<DeferredLeaseSet> _tracked = [];
+    private ImmutableList<RequestNames> _awaitedLocks = [];
 
     /// <summary>Gets the transaction of the current <see cref="TransactionScope"/>, or null if there is none or the scope is already completed.</summary>
     public static Transaction? Ambient
@@ -62,6 +64,14 @@ internal abstract class ApplicationTransactions(TimeProvider time)
 
     /// <summary>Performs the work that accesses the database, after <see cref="OnRequestStarted"/> and before the handler runs.</summary>
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
+
+    /// <summary>Reports that a request of the scope starts to acquire these locks, and waits if they're held.</summary>
+    public void OnWaitStarted(RequestNames names) => ImmutableInterlocked.Update(ref _awaitedLocks, static (all, added) => all.Add(added), names);
+
+    public void OnWaitEnded(RequestNames names) => ImmutableInterlocked.Update(ref _awaitedLocks, static (all, removed) => all.Remove(removed), names);
+
+    /// <summary>Determines whether another request of the scope is waiting for one of the locks that a request holds.</summary>
+    public bool HasWaiterFor(RunningRequest holder) => holder.Names is { } held && _awaitedLocks.Exists(awaited => awaited.All.Intersect(held.All).Any());
 
     /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
     public void Track(DeferredLeaseSet leases)

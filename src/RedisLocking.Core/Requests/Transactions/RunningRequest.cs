@@ -69,6 +69,9 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets a value indicating whether the request still runs although its caller has continued, and might be using the same services.</summary>
     public bool HasOutlivedCaller { get; protected set; }
 
+    /// <summary>Gets a value indicating whether the request completes without its handler, which has run for too long after its caller continued.</summary>
+    public bool IsHandlerHung { get; protected set; }
+
     // The individual leases, for the lease accessor. Empty if the lease has no parts.
     private IReadOnlyList<ILockLease> Parts { get; set; } = [];
 
@@ -135,7 +138,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         }
     }
 
-    /// <summary>Registers a callback that runs after the handler completes and before its lock is released.</summary>
+    /// <summary>Registers a callback that runs once, before the lock is released: when the handler completes, or when its caller stops waiting.</summary>
     public void OnCompleting(Action action) => ImmutableInterlocked.Update(ref _completionCallbacks, static (actions, added) => actions.Add(added), action);
 
     /// <summary>Removes a callback of <see cref="OnCompleting"/>, so that a long-running request doesn't retain it.</summary>
@@ -223,15 +226,21 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <param name="lease">The lease, or null if the request has none. If its release is deferred, disposing it only returns it to the transaction.</param>
     protected virtual ValueTask ReleaseAsync(ILockLease? lease) => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
 
+    /// <summary>Runs the callbacks of <see cref="OnCompleting"/>, and removes them.</summary>
+    protected void RunCompletionCallbacks()
+    {
+        var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
+        foreach (var action in callbacks)
+            action();
+    }
+
     // Runs the completion callbacks, and returns the lease that the request must release. An open application-managed transaction takes ownership of
     // the original lease, and the result is then a borrowed one.
     private ILockLease? Complete(ILockLease? lease)
     {
         // In a fenced transaction, the request ends only after its nested requests, in ReleaseInTurnAsync.
         _hasEnded = Transaction is null;
-        var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
-        foreach (var action in callbacks)
-            action();
+        RunCompletionCallbacks();
 
         // The release needn't be deferred for a fenced request, because the database makes the next holder wait for the commit. A shared lease is released
         // by its owner.

@@ -1,0 +1,73 @@
+using System.Collections;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Update;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>
+/// Finds the entities in which change detection might find a change, including one to a navigation. It modifies nothing, so another thread can be using the
+/// context.
+/// </summary>
+internal sealed class ChangedEntities
+{
+    private readonly IUpdateAdapter _adapter;
+    private readonly List<IUpdateEntry> _entries;
+    private readonly ILookup<(IUpdateEntry? Principal, IForeignKey ForeignKey), IUpdateEntry> _dependents;
+
+    private ChangedEntities(DbContext context)
+    {
+        _adapter = context.GetService<IUpdateAdapterFactory>().Create();
+        _entries = [.. _adapter.Entries];
+        _dependents = _entries
+            .SelectMany(entry => entry.EntityType.GetForeignKeys(), (entry, foreignKey) => (Entry: entry, ForeignKey: foreignKey))
+            .ToLookup(link => (_adapter.FindPrincipal(link.Entry, link.ForeignKey), link.ForeignKey), link => link.Entry);
+    }
+
+    /// <summary>Returns the entities, or null if the context is disposed or another thread has interfered with the search.</summary>
+    public static HashSet<object>? TryFind(DbContext context)
+    {
+        try
+        {
+            var search = new ChangedEntities(context);
+            return new HashSet<object>(search._entries.Where(search.MayHaveChanges).Select(EntryReader.GetEntity), ReferenceEqualityComparer.Instance);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private static HashSet<object> GetTargets(IUpdateEntry entry, INavigationBase navigation)
+    {
+        var targets = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        if (entry.GetCurrentValue(navigation) is { } value)
+            targets.UnionWith(navigation.IsCollection ? ((IEnumerable)value).Cast<object>() : [value]);
+        return targets;
+    }
+
+    private bool MayHaveChanges(IUpdateEntry entry) =>
+        EntryReader.HasChanges(entry)
+        || !EntryReader.IsComparable(entry)
+        || entry.EntityType.GetNavigations().Any(navigation => DiffersFromForeignKeys(entry, navigation))
+        || entry.EntityType.GetSkipNavigations().Any(navigation => DiffersFromJoinEntities(entry, navigation));
+
+    // EF Core keeps the navigations of tracked entities consistent with their foreign keys, so a difference is a change that it hasn't detected yet.
+    private bool DiffersFromForeignKeys(IUpdateEntry entry, INavigation navigation)
+    {
+        var expected = navigation.IsOnDependent ? FindPrincipals([entry], navigation.ForeignKey) : FindDependents(entry, navigation.ForeignKey);
+        return !GetTargets(entry, navigation).SetEquals(expected.Select(EntryReader.GetEntity));
+    }
+
+    private bool DiffersFromJoinEntities(IUpdateEntry entry, ISkipNavigation navigation)
+    {
+        var expected = FindPrincipals(FindDependents(entry, navigation.ForeignKey), navigation.Inverse.ForeignKey);
+        return !GetTargets(entry, navigation).SetEquals(expected.Select(EntryReader.GetEntity));
+    }
+
+    private IEnumerable<IUpdateEntry> FindDependents(IUpdateEntry principal, IForeignKey foreignKey) => _dependents[(principal, foreignKey)];
+
+    private IEnumerable<IUpdateEntry> FindPrincipals(IEnumerable<IUpdateEntry> dependents, IForeignKey foreignKey) =>
+        dependents.Select(dependent => _adapter.FindPrincipal(dependent, foreignKey)).OfType<IUpdateEntry>();
+}
