@@ -45,6 +45,10 @@ internal static class Allowances
         return run.Acquisitions.Exists(other => other.Request.IsExclusive);
     }
 
+    /// <summary>Returns whether a waiter can acquire the lock before the scenario has saved the changes that it made under that lock.</summary>
+    /// <remarks>If a request throws, its lock doesn't wait for a save, and a later save of its changes is only fenced.</remarks>
+    public static bool MayReleaseBeforeSave(Scenario scenario) => scenario.AllSteps.Any(step => step.Act == Act.SendAndTimeOut);
+
     /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
     /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>
     public static bool MayRejectLostLease(Scenario scenario, Result result) =>

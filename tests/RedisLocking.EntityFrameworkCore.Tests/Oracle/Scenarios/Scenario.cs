@@ -48,6 +48,12 @@ internal enum Act
     SendPermitsWithMinHold,
     SendFenced,
 
+    // A request whose behavior stops waiting, and what its handler does afterward.
+    SendAndReturnEarly,
+    SendAndTimeOut,
+    ResumeAbandonedHandler,
+    CompleteAbandonedHandler,
+
     // Other blocks.
     Transaction,
     TransactionRolledBack,

@@ -35,6 +35,7 @@ internal sealed class ScenarioGenerator
         {
             0 => new Scenario(setup | Setup.TenantIsEmpty, NewTenant()),
             1 or 2 when _provider != Provider.Sqlite => new Scenario(setup | Setup.PoolOfOne, ContextsInTurn()),
+            >= 35 => new Scenario(setup, Caller(Abandoning)),
             _ => new Scenario(setup, OneOf((10, () => Caller(Requests)), (4, Tenant), (2, Fenced), (2, Series))),
         };
     }
@@ -53,6 +54,20 @@ internal sealed class ScenarioGenerator
         (5, () => Send(depth: 2)),
         (2, () => [.. Send(depth: 1), .. Send(depth: 1)]),
         (1, () => Step(Act.CatchAndClear, Send(depth: 2))));
+
+    // The handler can change the context before and after its sender continues, and can complete before or after the sender's save.
+    private ScenarioStep[] Abandoning()
+    {
+        return
+        [
+            .. Step(PickAny(Act.SendAndReturnEarly, Act.SendAndTimeOut), HandlerWork()),
+            .. Maybe(() => Step(Act.ResumeAbandonedHandler, HandlerWork())),
+            .. Maybe(Change),
+            .. Maybe(() => Step(Act.CompleteAbandonedHandler)),
+        ];
+
+        ScenarioStep[] HandlerWork() => [.. Maybe(SavedStatement), .. OneOf((3, Change), (1, Nothing))];
+    }
 
     private ScenarioStep[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
 

@@ -133,8 +133,9 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
         var visitor = visitedRun.Visitor!;
         var kind = visitor.Visit.Kind;
-        var hasNewerHolderRun = (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss) && visitor.HasRun;
-        if (hasNewerHolderRun)
+        var isNewerHolder = kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss
+            || (kind == VisitKind.Waiter && Allowances.MayReleaseBeforeSave(scenario));
+        if (isNewerHolder && visitor.HasRun)
         {
             Rejections++;
             return null;

@@ -19,6 +19,9 @@ internal sealed partial class ScenarioRun
 
         await (step.Act switch
         {
+            Act.SendAndReturnEarly or Act.SendAndTimeOut => SendAndStopWaitingAsync(step, frame),
+            Act.ResumeAbandonedHandler => ResumeAbandonedHandlerAsync(step),
+            Act.CompleteAbandonedHandler => CompleteAbandonedHandlerAsync(),
             Act.Transaction or Act.TransactionRolledBack => InTransactionAsync(step, frame),
             Act.TransactionScope => InScopeAsync(step, frame),
             Act.OpenConnection => WhileOpenAsync(step, frame),
@@ -42,12 +45,9 @@ internal sealed partial class ScenarioRun
             var message = isFenced && !server.HasFencing ? LockedRequest.CreateExclusiveMessage(request.Name) : request.Message;
             await _scope.GetRequiredService<IMessageLocks>().RunAsync(message, _scope, async _ =>
             {
-                var lease = _scope.GetRequiredService<ILockLeaseAccessor>().Lease!;
-                acquisition = new LockAcquisition(request, lease, openBefore: session.HoldsConnection ? session.Db : null);
-                Acquisitions.Add(acquisition);
+                var inside = OnAcquired(request, frame);
+                acquisition = inside.Acquisitions[^1];
                 session.IsInTransaction |= isFenced;
-                var inside = AssignNewRow(frame with { Acquisitions = [.. frame.Acquisitions, acquisition] });
-                ReachMoment($"when the lock '{request.Name}' is granted");
                 await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
 
                 // A read lock or a permit is released with its handler, so a later save doesn't run under it.
@@ -71,6 +71,17 @@ internal sealed partial class ScenarioRun
         {
             session.IsInTransaction = wasInTransaction;
         }
+    }
+
+    /// <summary>Records that a request has acquired its lock, and returns the frame of its handler.</summary>
+    private Frame OnAcquired(LockedRequest request, Frame frame)
+    {
+        var lease = _scope.GetRequiredService<ILockLeaseAccessor>().Lease!;
+        var acquisition = new LockAcquisition(request, lease, openBefore: frame.Session.HoldsConnection ? frame.Session.Db : null);
+        Acquisitions.Add(acquisition);
+        var inside = AssignNewRow(frame with { Acquisitions = [.. frame.Acquisitions, acquisition] });
+        ReachMoment($"when the lock '{request.Name}' is granted");
+        return inside;
     }
 
     private async Task InTransactionAsync(ScenarioStep step, Frame frame)

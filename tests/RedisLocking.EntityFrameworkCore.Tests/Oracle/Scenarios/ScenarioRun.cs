@@ -118,6 +118,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         }
 
         _sessions.Clear();
+        await CompleteAbandonedHandlerAsync();
         _lastStep = "the end of the scope";
         RecordLateRelease(server.Locks.Held);
         ReachMoment("between two steps");
@@ -186,6 +187,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
             Act.BackgroundTaskThatSavesLater => mayConnect && !IsInTransactionScope,
             Act.SqlFenceOnOwnConnection => CanUseSqlFence(frame),
+            Act.ResumeAbandonedHandler => _abandonedCall is not null,
             _ => LockedRequest.Find(step.Act) is not { } request || CanSend(request, frame),
         };
     }
@@ -206,6 +208,10 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     private bool MayRemainHeld(LockName name)
     {
+        // CompleteAbandonedHandlerAsync checks this release, because it occurs in the background.
+        if (_abandonedCall is not null && name == AbandonedRequest.Name)
+            return true;
+
         // Changes that the caller has discarded can defer the release of a lease until the scope is disposed.
         var mayDeferRelease = HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges;
         return mayDeferRelease && Acquisitions.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
@@ -220,7 +226,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private void ReachMoment(string moment)
     {
         if (visitor is null)
-            PossibleVisits.AddRange(Visit.GetPossibleVisits(NextMoment, Acquisitions, [.. UsedDatabases], server));
+            PossibleVisits.AddRange(Visit.GetPossibleVisits(NextMoment, Acquisitions, [.. UsedDatabases], server).Where(IsReproducible));
         else
             visitor.OnMoment(this, NextMoment, $"{moment}, after {_lastStep}");
         NextMoment++;

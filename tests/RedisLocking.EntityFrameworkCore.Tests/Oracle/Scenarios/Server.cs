@@ -24,7 +24,7 @@ internal sealed class Server : IAsyncDisposable
             });
         if (hasFencing)
             services.AddFence<StoreDb>();
-        Services = services.BuildServiceProvider(validateScopes: true);
+        Services = ScriptedRequest.AddTo(services).BuildServiceProvider(validateScopes: true);
     }
 
     public ServiceProvider Services { get; }
