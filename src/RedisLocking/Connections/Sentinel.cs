@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using RedisLocking.Configuration;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -20,6 +21,9 @@ internal readonly record struct SentinelReply(EndPoint Primary, long Epoch, bool
 internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicClock clock) : IAsyncDisposable
 {
     private readonly EndPoint _endPoint = factory.Options.EndPoints[0];
+
+    // If the Sentinel rejects this login, a new client also tries the login of the servers.
+    private readonly bool _hasSentinelLogin = SentinelLogin.IsSet(factory.Options);
     private Task<IConnectionMultiplexer>? _connecting;
     private TimeSpan _connectingSince;
     private Task<SentinelReply>? _query;
@@ -89,7 +93,8 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
     private Task<IConnectionMultiplexer> ConnectAsync()
     {
         // A client reconnects automatically, but only with the credentials that it was created with, so replace one that stays disconnected.
-        var mightBeRejected = factory.CanCredentialsChange
+        var hasOtherLogin = factory.CanCredentialsChange || _hasSentinelLogin;
+        var mightBeRejected = hasOtherLogin
             && _connecting is { IsCompleted: true }
             && !IsConnected
             && clock.Now - _connectingSince >= ServerQuery.ReplyTimeout;

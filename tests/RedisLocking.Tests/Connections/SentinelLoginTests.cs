@@ -58,6 +58,25 @@ public sealed class SentinelLoginTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Outdated_Sentinel_password_is_harmless_if_the_Sentinel_accepts_the_login_of_the_server_only_after_the_first_attempt()
+    {
+        var options = new RedisLockOptions { ConnectionString = $"{Address},user=app,password=of-the-app,sentinelUser=default,sentinelPassword=outdated" };
+        if (!SentinelLogin.IsSupported)
+        {
+            Should.Throw<FormatException>(() => ConnectionString.Parse(options.ConnectionString));
+            return;
+        }
+
+        await using var locks = new RedisLockProvider(options);
+        await locks.UntilUnavailableAsync("sentinelPassword");
+        await Eventually.BecomesTrueAsync(() => HasRejectedAsync("app"), "the login of the server is rejected too");
+
+        await _sentinel.CliAsync("ACL", "SETUSER", "app", "on", ">of-the-app", "allchannels", "+@all");
+
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
+    }
+
+    [Fact]
     public async Task PasswordFile_does_not_override_the_Sentinel_password()
     {
         using var password = await RotatingPassword.CreateAsync(_primary);
@@ -134,5 +153,11 @@ public sealed class SentinelLoginTests : IAsyncLifetime
 
         await using var locks = new RedisLockProvider(options);
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
+    }
+
+    private async Task<bool> HasRejectedAsync(string user)
+    {
+        var rejections = await _sentinel.CliAsync("ACL", "LOG");
+        return rejections.Items.Any(rejection => rejection.Texts.Contains(user));
     }
 }
