@@ -30,6 +30,11 @@ internal static class ProgramText
     /// <returns>The errors and warnings.</returns>
     public static IReadOnlyList<string> Compile(string code) => GetErrorsAndWarnings(CreateCompilation(code).GetDiagnostics());
 
+    /// <summary>Compiles the file against specific assemblies.</summary>
+    /// <returns>The errors and warnings.</returns>
+    public static IReadOnlyList<string> Compile(string code, IEnumerable<MetadataReference> references) =>
+        GetErrorsAndWarnings(CreateCompilation(code).WithReferences(references).GetDiagnostics());
+
     /// <summary>Compiles the file in the same way, and writes <c>Program.dll</c> into the folder.</summary>
     /// <returns>The errors and warnings.</returns>
     public static IReadOnlyList<string> Build(string code, string folder) =>

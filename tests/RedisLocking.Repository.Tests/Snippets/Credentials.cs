@@ -21,7 +21,6 @@ internal static class Credentials
         {
             client.Defaults = entra.Defaults;
             client.Protocol = RedisProtocol.Resp3;
-            client.SharedSubscriptionConnection = true;   // Omit this line if your client version lacks the property.
             return Task.CompletedTask;
         });
         #endregion
@@ -36,7 +35,6 @@ internal static class Credentials
             {
                 client.Defaults = aspire.CurrentValue.Defaults;
                 client.Protocol = RedisProtocol.Resp3;
-                client.SharedSubscriptionConnection = true;
                 return Task.CompletedTask;
             });
         #endregion
