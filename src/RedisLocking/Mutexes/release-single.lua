@@ -1,9 +1,11 @@
--- Ends a single lease whose lock has no waiters, which is the most common call. It stands before release.lua, which handles all
--- other cases.
+-- Releases one mutex: it deletes the lock's key if that key still contains the caller's lease ID.
 --
--- KEYS     as in Mutexes/release.lua
--- ARGV     as in Mutexes/release.lua
--- Returns  as in Mutexes/release.lua, or nothing if the script continues
+-- This is the fast path for the most common call. Mutexes/release.lua is appended to this file, and runs if this file doesn't return. It
+-- handles multiple locks, a lease that no longer holds the lock, and a lock with waiters, whose value has a '+' after the lease ID.
+--
+-- KEYS[2]  the lock. Only Mutexes/release.lua uses the other keys
+-- ARGV[3]  the lease ID. Only Mutexes/release.lua uses the other arguments, and each additional lock adds one
+-- Returns  the number 1 as 8 bytes (see Scripting/bytes.lua), which indicates that the lock was released
 if #ARGV == 3 and redis.pcall('GET', KEYS[2]) == ARGV[3] then
   redis.call('DEL', KEYS[2])
   return string.char(0, 0, 0, 0, 0, 0, 0, 1)
