@@ -38,7 +38,7 @@ namespace RedisLocking.Leases;
 /// the earlier write of the entry.
 /// </para>
 /// </remarks>
-internal sealed class LockEntry : BatchedCall, IScheduled
+internal sealed partial class LockEntry : BatchedCall, IScheduled
 {
     // The flags of _state.
     private const int Ended = 1;
@@ -47,8 +47,6 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     private const int Renewing = 8;
     private const int RenewalRequested = 16;
 
-    private static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(1);
-
     private readonly ILockEntryOwner _owner;
     private readonly LeaseTerms _terms;
 
@@ -56,7 +54,6 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     private readonly TimeSpan _usesSessionTtlUntil;
 
     private long _deadlineTicks;
-    private TimeSpan _renewalTtl;
     private int _state;
     private volatile bool _isBeingReplaced;
     private bool _hasLoggedHeldOverTtl;
@@ -81,8 +78,6 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     /// <summary>Gets the lease ID that is stored in Redis.</summary>
     public override string Id { get; }
-
-    public override BatchedTerms Terms => new(LeaseClock.ToMilliseconds(_renewalTtl), TokenCount: 0);
 
     public override LockKeys Keys => _owner.Keys;
 
@@ -158,9 +153,6 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Gets whether the entry was released or lost.</summary>
     public bool HasEnded => (Volatile.Read(ref _state) & Ended) != 0;
 
-    /// <summary>Gets whether a renewal is in flight or its reply is being processed. Tests use this property to wait for a renewal.</summary>
-    public bool IsRenewing => (Volatile.Read(ref _state) & Renewing) != 0;
-
     private TimeSpan LocalDeadline => TimeSpan.FromTicks(Volatile.Read(ref _deadlineTicks));
 
     /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
@@ -230,9 +222,6 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         if (HasEnded)
             lease.OnEntryLost();
     }
-
-    /// <summary>Extends the deadline after a call that was sent at <paramref name="sent"/> has reset the TTL in Redis.</summary>
-    public void OnExtended(TimeSpan sent) => ExtendDeadline(LeaseClock.GetDeadline(sent, GetEffectiveTtl(sent, Ttl)));
 
     /// <summary>
     /// Prevents the entry from passing to another lease in this process. This method is a full memory barrier, which is required because the caller
@@ -327,124 +316,12 @@ internal sealed class LockEntry : BatchedCall, IScheduled
             Interlocked.Or(ref _state, Lost);
     }
 
-    /// <summary>Schedules an immediate renewal to check whether Redis still has the entry.</summary>
-    public void RenewSoon() => ScheduleNext(Host.Clock.Now);
-
-    public void OnDue()
-    {
-        var now = Host.Clock.Now;
-        if (HasEnded)
-            return;
-        if (now >= ExpiresAt || now >= SignalLossAt)
-        {
-            Expire();
-            return;
-        }
-
-        LogHeldOverTtlOnce(now);
-
-        // Schedule the loss first, in case no renewal succeeds. The reply to a renewal replaces this schedule.
-        ScheduleNext(LocalDeadline);
-        if (HasReachedMaxHold)
-            return;
-        if (!TryBeginRenewal())
-            return;
-
-        _renewalTtl = GetRenewalTtl(now);
-        _owner.Renewals.Send(this);
-    }
-
-    public override void OnReply(long reply)
-    {
-        if (HasEnded)
-            return;
-        if (reply == 1)
-        {
-            Host.Metrics.RecordRenewal(Kind, LockResults.Renewed);
-            OnRenewed(_owner.Renewals.SentAt(this), _renewalTtl);
-        }
-        else if (_isBeingReplaced)
-        {
-            ScheduleNext(Host.Clock.Now + LeaseClock.GetRetryDelay(Ttl));
-        }
-        else
-        {
-            Host.Metrics.RecordRenewal(Kind, LockResults.Refused);
-            Lose(LossCause.Rejected);
-            return;
-        }
-
-        EndRenewal();
-    }
-
-    public override void OnFailure(StoreFailure failure)
-    {
-        Host.Metrics.RecordRenewal(Kind, LockResults.Unavailable);
-        if (HasEnded)
-            return;
-
-        var now = Host.Clock.Now;
-
-        // A session can have 100,000 leases, so only a failed renewal of the session itself is logged.
-        if (Session is null && _lease is { } lease)
-            Host.OnRenewalFailed(lease, ExpiresAt - now, failure);
-        var ttl = Session is { } session ? session.Ttl : Ttl;
-        ScheduleNext(now + LeaseClock.GetRetryDelay(ttl));
-        EndRenewal();
-    }
-
     private TimeSpan GetEndOfSessionTtlPhase()
     {
         if (Session is not { } session)
             return TimeSpan.Zero;
 
         return Host.Clock.Now + session.Ttl + LeaseClock.GetMargin(session.Ttl);
-    }
-
-    private void OnRenewed(TimeSpan sent, TimeSpan ttl)
-    {
-        var effectiveTtl = GetEffectiveTtl(sent, ttl);
-        ExtendDeadline(LeaseClock.GetDeadline(sent, effectiveTtl));
-        ScheduleNext(LeaseClock.GetRenewalTime(sent, effectiveTtl));
-    }
-
-    /// <summary>
-    /// Returns how long the entry is known to be valid after a call has set <paramref name="ttl"/>. A new entry in a session is
-    /// limited to the session's TTL.
-    /// </summary>
-    private TimeSpan GetEffectiveTtl(TimeSpan sent, TimeSpan ttl)
-    {
-        if (sent >= _usesSessionTtlUntil)
-            return ttl;
-
-        var sessionTtl = Session!.Ttl;
-        return sessionTtl < ttl ? sessionTtl : ttl;
-    }
-
-    /// <summary>
-    /// Starts a renewal, or returns false if one is already in flight. In that case, another renewal is sent as soon as the pending one completes,
-    /// because the pending one might have been sent to the previous primary.
-    /// </summary>
-    private bool TryBeginRenewal()
-    {
-        while (true)
-        {
-            var state = Volatile.Read(ref _state);
-            var isIdle = (state & Renewing) == 0;
-            var newState = state | (isIdle ? Renewing : RenewalRequested);
-            var observedState = Interlocked.CompareExchange(ref _state, newState, state);
-            if (observedState == state)
-                return isIdle;
-        }
-    }
-
-    // This must be the last step in processing a reply. Afterward, the wheel's thread can send the next renewal, which overwrites
-    // the send time of this one.
-    private void EndRenewal()
-    {
-        var previousState = Interlocked.And(ref _state, ~(Renewing | RenewalRequested));
-        if ((previousState & RenewalRequested) != 0)
-            RenewSoon();
     }
 
     private void Lose(LossCause? cause)
@@ -456,58 +333,5 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         using var critical = TimeCritical.Enter();
         _lease?.OnEntryLost();
         ReportLoss();
-    }
-
-    // The TTL is limited by the maximum hold time. It's never 0, because Redis would delete the key.
-    private TimeSpan GetRenewalTtl(TimeSpan now)
-    {
-        var remainingHoldTime = MaxHoldEndsAt - now;
-        if (remainingHoldTime >= Ttl)
-            return Ttl;
-        return remainingHoldTime > MinTtl ? remainingHoldTime : MinTtl;
-    }
-
-    // Two calls that extend the entry can be in flight concurrently, so keep the later deadline.
-    private void ExtendDeadline(TimeSpan deadline)
-    {
-        while (true)
-        {
-            var current = Volatile.Read(ref _deadlineTicks);
-            if (deadline.Ticks <= current)
-                return;
-
-            var observed = Interlocked.CompareExchange(ref _deadlineTicks, deadline.Ticks, current);
-            if (observed == current)
-                return;
-        }
-    }
-
-    /// <summary>
-    /// Schedules the next call of <see cref="OnDue"/>, no later than the time at which a loss must be signaled. Marks the entry as lost if the
-    /// provider is being disposed or the session is over.
-    /// </summary>
-    private void ScheduleNext(TimeSpan due)
-    {
-        var latest = SignalLossAt;
-        var isScheduled = Host.Wheel.Schedule(this, due < latest ? due : latest);
-        if (!isScheduled || Host.IsClosing)
-            Lose(LossCause.Shutdown);
-        else if (Session is { HasEnded: true })
-            Expire();
-
-        // Another thread might have released or lost the entry just before it was rescheduled.
-        if (HasEnded)
-            Host.Wheel.Cancel(this);
-    }
-
-    private void LogHeldOverTtlOnce(TimeSpan now)
-    {
-        if (_hasLoggedHeldOverTtl || Session is not null)
-            return;
-        if (_lease is not { } lease || now - lease.GrantedAt < Ttl)
-            return;
-
-        _hasLoggedHeldOverTtl = true;
-        Host.OnHeldOverTtl(lease, Ttl);
     }
 }
