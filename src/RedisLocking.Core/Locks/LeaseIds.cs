@@ -45,7 +45,7 @@ internal sealed class LeaseIds
     public string Random { get; }
 
     /// <summary>Gets the delegate that creates a session ID.</summary>
-    public Func<string> CreateSessionId { get; init; } = SessionText.NewId;
+    public Func<string> CreateSessionId { get; init; } = SessionIds.Create;
 
     /// <summary>Creates a lease ID.</summary>
     /// <param name="kind">The suffix that identifies the lock type.</param>

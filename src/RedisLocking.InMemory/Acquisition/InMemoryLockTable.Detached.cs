@@ -22,7 +22,7 @@ internal sealed partial class InMemoryLockTable
     public Detachment Detach(InMemoryLease lease, TimeSpan? ttl)
     {
         if (lease.Terms.Session is not null)
-            throw SessionText.CreateNotDetachableException(lease.Name);
+            throw SessionErrors.CreateNotDetachableException(lease.Name);
 
         var grant = lease is InMemoryAttachedLease attached
             ? DetachAttachedLease(attached, ttl)

@@ -46,13 +46,13 @@ internal sealed partial class InMemoryLockTable
         }
 
         foreach (var waiter in waiters)
-            waiter.Fail(SessionText.CreateClosedException());
+            waiter.Fail(SessionErrors.CreateClosedException());
         return leases;
     }
 
     private void ThrowIfSessionClosed_NeedsGate(string? session)
     {
         if (session is not null && !_isClosed && !_sessions.ContainsKey(session))
-            throw SessionText.CreateClosedException();
+            throw SessionErrors.CreateClosedException();
     }
 }

@@ -39,7 +39,7 @@ internal sealed class LeaseSource(TimeProvider time)
 
     public LeaseGrant CreateGrant(LockName name, LeaseTerms terms, GrantMoment moment)
     {
-        var suffix = terms.Session is { } session ? SessionText.GetLeaseIdSuffix(session) : "";
+        var suffix = terms.Session is { } session ? SessionIds.GetLeaseIdSuffix(session) : "";
         var leaseId = _ids.NextAt(moment.UnixMicroseconds, suffix, terms.Owner);
         return new LeaseGrant(name, leaseId, NextToken(moment), terms, moment.Timestamp, time);
     }

@@ -10,7 +10,7 @@ namespace RedisLocking.Sessions;
 /// <summary>Represents an in-memory session. It needs no renewal, and only groups leases that are closed together.</summary>
 internal sealed class InMemorySession : ILockSession, ILifetimeOwner
 {
-    private readonly string _id = SessionText.NewId();
+    private readonly string _id = SessionIds.Create();
     private readonly CancellationTokenSource _lost = new();
     private readonly LeaseTerms _terms;
     private readonly InMemoryLockTable _table;
@@ -77,6 +77,6 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
     {
         ObjectDisposedException.ThrowIf(_table.IsClosed, typeof(InMemoryLockProvider));
         if (_isClosed)
-            throw SessionText.CreateClosedException();
+            throw SessionErrors.CreateClosedException();
     }
 }

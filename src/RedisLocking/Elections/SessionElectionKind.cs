@@ -20,7 +20,7 @@ internal sealed class SessionElectionKind(RedisSession session, LockStore store,
         return new SessionLeadership(this, entry, token, session.OnLeaseLost);
     }
 
-    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => throw SessionText.CreateNotDetachableException(entry.Keys.Name);
+    public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => throw SessionErrors.CreateNotDetachableException(entry.Keys.Name);
 
     private sealed class SessionLeadership(ElectionKind kind, LockEntry entry, FencingToken token, Action<RedisLease> onLost)
         : RedisLeadership(kind, entry, token)

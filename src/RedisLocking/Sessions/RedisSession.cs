@@ -176,7 +176,7 @@ internal sealed class RedisSession : ILockSession
         var isOver = Entry.IsInvalid;
         ThrowIfClosed();
         if (isOver)
-            throw SessionText.CreateLostException(name, Entry.Loss.Description, innerException);
+            throw SessionErrors.CreateLostException(name, Entry.Loss.Description, innerException);
     }
 
     /// <summary>Handles a failure to acquire a lock, and throws if the cause is that the session is closed or lost.</summary>
@@ -227,7 +227,7 @@ internal sealed class RedisSession : ILockSession
     private void ThrowIfClosed()
     {
         if (_isClosed)
-            throw SessionText.CreateClosedException();
+            throw SessionErrors.CreateClosedException();
         ObjectDisposedException.ThrowIf(IsProviderClosing, typeof(ILockProvider));
     }
 

@@ -17,7 +17,7 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
     private static readonly TimeSpan MinLockTtl = TimeSpan.FromHours(1);
 
     /// <summary>Gets the suffix of the lease IDs.</summary>
-    public string IdSuffix => HasSlots ? "" : SessionText.GetLeaseIdSuffix(Id);
+    public string IdSuffix => HasSlots ? "" : SessionIds.GetLeaseIdSuffix(Id);
 
     /// <summary>Gets the session key that scripts check before they grant a lock, or null if the server has hash slots and they can't access it.</summary>
     public RedisKey? KeyToCheck => HasSlots ? default(RedisKey?) : Keys.Lock;

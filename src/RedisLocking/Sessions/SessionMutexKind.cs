@@ -25,7 +25,7 @@ internal sealed class SessionMutexKind(
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionMutexLease(entry, token, pass, onLost);
 
     public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>
-        throw SessionText.CreateNotDetachableException(entry.Keys.Name);
+        throw SessionErrors.CreateNotDetachableException(entry.Keys.Name);
 
     private sealed class SessionMutexLease(LockEntry entry, FencingToken token, int pass, Action<RedisLease> onLost) : RedisLease(entry, token, pass)
     {

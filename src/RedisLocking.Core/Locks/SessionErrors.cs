@@ -1,21 +1,8 @@
-using System.Security.Cryptography;
-
 namespace RedisLocking.Core.Locks;
 
-/// <summary>Creates session IDs and session exceptions. A session ID consists of 24 random hexadecimal digits.</summary>
-internal static class SessionText
+/// <summary>Creates the exceptions that the sessions of all providers throw.</summary>
+internal static class SessionErrors
 {
-    private const int Digits = 24;
-
-    public static string NewId() => RandomNumberGenerator.GetHexString(Digits, lowercase: true);
-
-    /// <summary>
-    /// Returns the suffix that is appended to the ID of each lease in the session. No other lease ID contains <c>@</c>. A session ID can end in the
-    /// hexadecimal digit <c>e</c>, which is also the suffix of an election's lease ID. The two can't be confused, because <c>e</c> identifies an
-    /// election only if it directly follows the sequence number in the lease ID.
-    /// </summary>
-    public static string GetLeaseIdSuffix(string id) => "@" + id;
-
     public static ObjectDisposedException CreateClosedException() => new(nameof(ILockSession), "The session is closed. Open a new one.");
 
     public static NotSupportedException CreateNotDetachableException(LockName name) =>
