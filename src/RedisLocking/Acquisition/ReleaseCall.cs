@@ -20,7 +20,7 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, 
 
     public override bool IsProbablyUnmarked => !entry.IsPinned && !entry.IsContended && WasHeldBriefly;
 
-    public override bool HadBlockedCaller => coordinator.HadBlockedCaller;
+    public override bool MayHaveBlockedCaller => coordinator.MayHaveBlockedCaller;
 
     private bool WasHeldBriefly => entry.Lease is { } lease && entry.Host.Clock.Now - lease.GrantedAt < ShortHoldTime;
 

@@ -34,7 +34,7 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IVote
     public override BatchedTerms Terms { get; } = kind is QuorumRequestKind.Release or QuorumRequestKind.WriteBack ? default : call.Terms;
 
     // The call might serve a blocked thread through a task, which doesn't reveal its callers.
-    public override bool HadBlockedCaller => true;
+    public override bool MayHaveBlockedCaller => true;
 
     // Renewals and releases are sent to every server, even after a majority has responded. A late vote isn't, because it could follow its release.
     public override bool IsNeeded() => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;

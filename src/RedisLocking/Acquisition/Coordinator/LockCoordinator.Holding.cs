@@ -67,7 +67,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         lock (_stripe.Gate)
         {
             // The permit queue might have been created after this entry was acquired.
-            _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
+            _mayHaveBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { MayHaveBlockedCaller: true };
             var now = Now;
             if (_entry != entry)
             {

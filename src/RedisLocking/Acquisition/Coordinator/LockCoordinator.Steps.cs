@@ -81,7 +81,7 @@ internal partial class LockCoordinator
         AssertGate(isHeld: false);
 
         // If a caller blocks its thread while it waits, let that thread run the continuations of these calls, because the thread pool might be exhausted.
-        using var continuationScope = BlockedThread.RedirectContinuationsIf(HadBlockedCaller);
+        using var continuationScope = BlockedThread.RedirectContinuationsIf(MayHaveBlockedCaller);
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
 

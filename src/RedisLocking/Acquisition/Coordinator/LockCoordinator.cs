@@ -61,7 +61,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Indicates whether another process is waiting for the lock, according to the last token request.</summary>
     private bool _isOtherProcessWaiting;
 
-    private bool _hadBlockedCaller;
+    private bool _mayHaveBlockedCaller;
 
     public LockCoordinator(LockKind kind, LockTable.Stripe stripe, LockKeys keys, LeaseTerms terms)
     {
@@ -108,7 +108,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     protected TimeSpan Now => Host.Clock.Now;
 
     /// <summary>Gets whether a <see cref="BlockedThread"/> has ever joined the queue. That thread might still be waiting for a step to run.</summary>
-    public override bool HadBlockedCaller => _hadBlockedCaller;
+    public override bool MayHaveBlockedCaller => _mayHaveBlockedCaller;
 
     /// <summary>Gets whether a call is in progress whose reply will reveal the state of the lock.</summary>
     private bool HasPendingCall =>
@@ -146,7 +146,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool isLastAttempt)
     {
         waiter.Enter_NeedsGate(this, terms, isLastAttempt);
-        _hadBlockedCaller |= BlockedThread.Current is not null;
+        _mayHaveBlockedCaller |= BlockedThread.Current is not null;
         _abandonedRequest?.HasNewCaller = true;
         var hasToQueue = _stage != Stage.Attempting || Waiters.Count > 0;
         var step = hasToQueue ? Step.RecordWaiterMetric(Waiters.Count) : Step.None;

@@ -79,7 +79,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Gets whether the permit queue has a token request in flight. Tests wait for the reply before they advance the clock.</summary>
     public bool HasPendingTokenRequest => _queue.HasPendingTokenRequest;
 
-    public override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
+    public override bool MayHaveBlockedCaller => base.MayHaveBlockedCaller || _queue.MayHaveBlockedCaller;
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 

@@ -65,7 +65,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         }
 
         // Other threads have added steps. Schedule them so that they run even if a blocked caller is waiting and the thread pool is exhausted.
-        using (BlockedThread.RedirectContinuationsIf(HadBlockedCaller))
+        using (BlockedThread.RedirectContinuationsIf(MayHaveBlockedCaller))
             BlockedThread.Enqueue(this);
         return false;
     }

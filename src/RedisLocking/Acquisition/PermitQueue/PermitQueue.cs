@@ -35,7 +35,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     public LockName Name => keys.Name;
 
     /// <summary>Gets whether a <see cref="BlockedThread"/> has ever joined the queue. That thread might still be waiting for a step to run.</summary>
-    public bool HadBlockedCaller { get; private set; }
+    public bool MayHaveBlockedCaller { get; private set; }
 
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>
     public Step Join_NeedsGate(Waiter waiter, LockKind kind, LeaseTerms terms, out LockCoordinator coordinator)
@@ -44,7 +44,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         waiter.Enter_NeedsGate(group, terms, isLastAttempt: false);
         _latestArrival++;
         waiter.Arrival = _latestArrival;
-        HadBlockedCaller |= BlockedThread.Current is not null;
+        MayHaveBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
         _waiterCount++;
 

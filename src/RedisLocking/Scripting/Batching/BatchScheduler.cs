@@ -199,7 +199,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 var batch = pending.TakeNext(now, ref late);
                 if (batch is null)
                     break;
-                batch.HasBlockedCaller = takesAll;
+                batch.IsSynchronous = takesAll;
                 dispatch.Add(batch);
             }
         }

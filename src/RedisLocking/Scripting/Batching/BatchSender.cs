@@ -27,7 +27,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     /// Determines whether the reply to a batch is received on the client's reader thread, so that its timeout doesn't depend on the thread pool. A blocked
     /// thread receives its replies itself, and an application-managed client might read on the pool.
     /// </summary>
-    public bool IsReceivedOnReader(ScriptBatch batch) => script.RunsInBackground || (runner.Connection.OwnsClient && !batch.HasBlockedCaller);
+    public bool IsReceivedOnReader(ScriptBatch batch) => script.RunsInBackground || (runner.Connection.OwnsClient && !batch.IsSynchronous);
 
     /// <summary>Sends a batch. Returns the reply, or the failure that the runner has reported. Other errors are thrown.</summary>
     /// <param name="batch">The batch.</param>
@@ -42,7 +42,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = opened.GetReply();
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
-        if (batch.HasBlockedCaller)
+        if (batch.IsSynchronous)
             multiplexer = runner.Connection.SelectClient(multiplexer);
 
         var canSendNow = hasTimer && !MustWaitForAdmission;

@@ -31,7 +31,7 @@ internal abstract class BatchedCall
     public virtual bool IsProbablyUnmarked => false;
 
     /// <summary>Gets a value indicating whether a thread that is blocked in a synchronous call might be waiting for the result.</summary>
-    public virtual bool HadBlockedCaller => false;
+    public virtual bool MayHaveBlockedCaller => false;
 
     /// <summary>
     /// Determines whether the result is still needed. If not, a call that waits for Redis to recover fails without being sent. See also

@@ -62,7 +62,7 @@ internal sealed class ScriptBatch
     public BatchScheduler.Dispatch? Dispatch { get; set; }
 
     /// <summary>Gets or sets a value indicating whether the batch was dispatched for a thread that is blocked in a synchronous call.</summary>
-    public bool HasBlockedCaller { get; set; }
+    public bool IsSynchronous { get; set; }
 
     /// <summary>Gets or sets the next batch in the same dispatch.</summary>
     public ScriptBatch? Next { get; set; }
@@ -122,7 +122,7 @@ internal sealed class ScriptBatch
     /// </summary>
     public bool CanWaitForDelivery()
     {
-        var mayBlockThread = BlockedThread.Current is not null && _calls.Take(Count).Any(static call => call.HadBlockedCaller);
+        var mayBlockThread = BlockedThread.Current is not null && _calls.Take(Count).Any(static call => call.MayHaveBlockedCaller);
         return !mayBlockThread && IsNeeded();
     }
 
