@@ -40,7 +40,7 @@ public static class TestLockingServiceCollectionExtensions
         services.RemoveAll<ILockAdministration>();
 
         // Replace the delegate that finds the provider's response store, rather than IAnswerStore, so that the application's store is still used.
-        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(static provider => provider.GetRequiredService<TestLocks>().Answers);
+        services.AddSingleton<ResponseStoreFactory>(static provider => provider.GetRequiredService<TestLocks>().Answers);
 
         // Register the test's provider as an instance, because the container would dispose it if a factory returned it.
         if (locks is not null)

@@ -11,19 +11,16 @@ namespace RedisLocking.Core.Requests.Providers;
 internal static class ProviderServices
 {
     // Forwards to the store factory of the last provider that was added. IsProviderStore recognizes a provider's registration by this delegate instance.
-    private static readonly Func<IServiceProvider, IAnswerStore> ProviderStoreFactory = static services =>
-    {
-        var storeFactory = services.GetRequiredService<Func<IServiceProvider, IAnswerStore>>();
-        return storeFactory(services);
-    };
+    private static readonly Func<IServiceProvider, IAnswerStore> ResolveProviderStore = static services =>
+        services.GetRequiredService<ResponseStoreFactory>().Invoke(services);
 
     /// <summary>Determines whether an <see cref="IAnswerStore"/> registration was added by a lock provider rather than by the application.</summary>
-    public static bool IsProviderStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, ProviderStoreFactory);
+    public static bool IsProviderStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, ResolveProviderStore);
 
     /// <summary>Gets the lock provider's idempotency store, even if the application uses another one. Returns null if the provider has none.</summary>
     public static IAnswerStore? FindStore(IServiceProvider services)
     {
-        var hasStoreFactory = services.GetService<Func<IServiceProvider, IAnswerStore>>() is not null;
+        var hasStoreFactory = services.GetService<ResponseStoreFactory>() is not null;
         if (!hasStoreFactory)
             return null;
 
@@ -36,11 +33,11 @@ internal static class ProviderServices
     /// <param name="storeFactory">
     /// Returns the provider's idempotency store. It's used only if the application doesn't register one, before or after this call.
     /// </param>
-    public static void Add(IServiceCollection services, Func<IServiceProvider, IAnswerStore> storeFactory)
+    public static void Add(IServiceCollection services, ResponseStoreFactory storeFactory)
     {
         // A later provider replaces this factory, and leaves the IAnswerStore registration unchanged.
-        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(storeFactory);
-        services.TryAddSingleton(ProviderStoreFactory);
+        services.AddSingleton(storeFactory);
+        services.TryAddSingleton(ResolveProviderStore);
 
         ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
