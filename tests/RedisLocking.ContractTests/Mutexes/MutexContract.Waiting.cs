@@ -9,6 +9,8 @@ public abstract partial class MutexContract<TFixture>
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        await Eventually.BecomesTrueAsync(() => Provider.HasWaiterAsync("order:42"), "the other provider waits");
+        waiting.IsCompleted.ShouldBeFalse();
 
         await holder.DisposeAsync();
 

@@ -42,7 +42,7 @@ public sealed class QuorumFixture : ProviderFixture
         await base.DisposeAsync();
     }
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedQuorumProvider(new RedisLockOptions
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedQuorumProvider(_servers, new RedisLockOptions
     {
         Quorum = [.. _servers.Select(server => server.ConnectionString)],
         KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
@@ -51,7 +51,7 @@ public sealed class QuorumFixture : ProviderFixture
         OperationDeadline = TimeSpan.FromSeconds(30),
     });
 
-    private sealed class TestedQuorumProvider(RedisLockOptions options) : TestedProvider
+    private sealed class TestedQuorumProvider(List<VendorRedis> servers, RedisLockOptions options) : TestedProvider
     {
         private readonly RedisQuorumLockProvider _locks = new(options);
         private readonly RedisQuorumLockProvider _otherLocks = new(options);
@@ -69,6 +69,13 @@ public sealed class QuorumFixture : ProviderFixture
             await _locks.InitializeAsync();
             foreach (var locks in new[] { _locks, _otherLocks })
                 await (await locks.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+        }
+
+        // A server that has rejected a waiting caller records that in a key next to the lock.
+        public override async Task<bool> HasWaiterAsync(LockName name)
+        {
+            var replies = await Task.WhenAll(servers.Select(server => server.Primaries[0].CliAsync("KEYS", $"{options.KeyPrefix}:{{{name}}}:*")));
+            return Array.Exists(replies, keys => keys.Items.Count > 0);
         }
 
         public override Task PassAsync(TimeSpan time) => Task.Delay(time);

@@ -22,6 +22,9 @@ public abstract class TestedProvider : IAsyncDisposable
     /// <summary>Connects in advance, so that connecting doesn't consume the time of a test's short lease.</summary>
     public virtual ValueTask ConnectAsync() => ValueTask.CompletedTask;
 
+    /// <summary>Returns whether the store has recorded a caller that waits for the lock.</summary>
+    public virtual async Task<bool> HasWaiterAsync(LockName name) => await Administration.FindAsync(name) is { Waiters: > 0 };
+
     /// <summary>Lets time pass, either in real time or by advancing the injected clock.</summary>
     public abstract Task PassAsync(TimeSpan time);
 
