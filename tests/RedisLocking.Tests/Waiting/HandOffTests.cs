@@ -21,8 +21,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
         await using var b = await Peer.OpenAsync(Server, _prefix, options => options.Ttl = TimeSpan.FromMinutes(10), time);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks);
         await b.UntilJoinedAsync();
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -42,8 +41,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await Peer.OpenAsync(Server, _prefix, options => options.HandoffWindowOverride = null);
         await using var b = await OpenAsync();
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks);
         await b.UntilJoinedAsync();
         await using var subscriber = await Server.ConnectAsync();
         await subscriber.SendAsync("SUBSCRIBE", b.WakeChannel);
@@ -67,8 +65,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix);
         await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // With a frozen clock, B doesn't poll.
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks);
         await b.UntilJoinedAsync();
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -96,9 +93,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
                 async () => (await Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the provider is subscribed");
         }
 
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await Server.UntilQueuedAsync(Key);
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b);
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await waiting.WithTestTimeout()).ThrowIfLost();
@@ -111,9 +106,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await Server.UntilQueuedAsync(Key);
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks);
 
         var startedAt = TimeProvider.System.GetTimestamp();
         var before = b.Network.ScriptCalls;
@@ -169,11 +162,9 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
         await using var c = await OpenAsync();
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var first = b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var (holder, first) = await HoldWithWaiterAsync(a, b.Locks, cancellation.Token);
         var nextLocal = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await Server.UntilQueuedAsync(Key);
         var competitor = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
@@ -196,10 +187,8 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
-        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
-        await Server.UntilQueuedAsync(Key);
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks, cancellation.Token);
 
         await cancellation.CancelAsync();
 
@@ -212,4 +201,14 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     private Task<Peer> OpenAsync() => Peer.OpenAsync(Server, _prefix);
+
+    /// <summary>Acquires the lock in one process, and returns after a caller of another provider has joined its queue in Redis.</summary>
+    private async Task<(ILockLease Holder, Task<ILockLease> Waiting)> HoldWithWaiterAsync(
+        Peer holding, RedisLockProvider waiter, CancellationToken cancellationToken = default)
+    {
+        var holder = await holding.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = waiter.Mutex("order:42").AcquireAsync(LongWait, cancellationToken).AsTask();
+        await Server.UntilQueuedAsync(Key);
+        return (holder, waiting);
+    }
 }
