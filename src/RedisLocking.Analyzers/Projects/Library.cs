@@ -13,6 +13,7 @@ internal sealed class Library
     };
 
     private readonly Func<string, bool> _usesType;
+    private readonly Lazy<LibraryCode?> _code;
 
     private Library(IAssemblySymbol assembly, MetadataReference reference)
     {
@@ -23,14 +24,19 @@ internal sealed class Library
         {
             var source = new SourceNames(project.Compilation);
             _usesType = type => UsesPackages(assembly) && source.ContainsAny(type);
+            _code = new(() => SourceCodeReader.Read(project.Compilation, source));
         }
         else
         {
             _usesType = new HashSet<string>(GetReferencedTypeNames(assembly), StringComparer.Ordinal).Contains;
+            _code = new(() => ReadCompiledCode(assembly, reference));
         }
     }
 
     public IAssemblySymbol Assembly { get; }
+
+    /// <summary>Gets what the library's method bodies use, or null if they aren't available.</summary>
+    public LibraryCode? Code => _code.Value;
 
     public static IEnumerable<Library> FindAll(Compilation compilation)
     {
@@ -48,14 +54,23 @@ internal sealed class Library
     /// <summary>Determines whether the assembly is known to use any of the specified types in the <c>RedisLocking</c> namespace.</summary>
     public bool UsesAny(params string[] types) => types.Any(_usesType);
 
+    private static LibraryCode? ReadCompiledCode(IAssemblySymbol assembly, MetadataReference reference)
+    {
+        if (IsReferenceAssembly(assembly))
+            return reference is PortableExecutableReference { FilePath: { Length: > 0 } path } ? CompiledCodeReader.TryReadProject(path) : null;
+
+        return assembly.GetMetadata()?.GetModules() is [var module] ? CompiledCodeReader.ReadPackage(module.GetMetadataReader()) : null;
+    }
+
     private static bool UsesPackages(IAssemblySymbol assembly) =>
         assembly.Modules.SelectMany(module => module.ReferencedAssemblies).Any(referenced => Packages.Contains(referenced.Name));
 
     // A build passes other projects as reference assemblies. They omit the references that only method bodies need, so any of them might use
     // RedisLocking without referencing it. The reference assemblies of .NET itself are excluded.
     private static bool IsUserReferenceAssembly(IAssemblySymbol assembly) =>
-        assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase")
-        && assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
+        assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase") && IsReferenceAssembly(assembly);
+
+    private static bool IsReferenceAssembly(IAssemblySymbol assembly) => assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
 
     private static IEnumerable<string> GetReferencedTypeNames(IAssemblySymbol assembly) =>
         from module in assembly.GetMetadata()?.GetModules() ?? []

@@ -22,6 +22,8 @@ internal sealed class AttributeCheck
     private readonly CustomReaders _customReaders;
     private readonly Registrations _registrations;
     private readonly EndpointCalls _endpointCalls;
+    private readonly LibraryHandlers _libraryHandlers;
+    private readonly SourceNames _names;
 
     public AttributeCheck(Compilation compilation, LockingTypes types)
     {
@@ -31,6 +33,8 @@ internal sealed class AttributeCheck
         _customReaders = new CustomReaders(project, types);
         _registrations = new Registrations(project);
         _endpointCalls = new EndpointCalls(project, _methodPlaces);
+        _libraryHandlers = new LibraryHandlers(project, types);
+        _names = project.Names;
     }
 
     /// <summary>
@@ -89,6 +93,22 @@ internal sealed class AttributeCheck
         return null;
     }
 
+    /// <summary>Returns RL0010 for a call that adds the locked handlers of another project to an application without the registration, or null.</summary>
+    public Diagnostic? FindUnregisteredLibrary(InvocationExpressionSyntax call)
+    {
+        if (!_registrations.CanBeMissing || SourceNames.GetUnqualified(call.Expression) is not { } name)
+            return null;
+        if (_libraryHandlers.FindAddedBy(call, name.Identifier.ValueText) is not { } added)
+            return null;
+
+        // A host that turns off the startup warning of AddFence has declared that it runs no locked handlers.
+        if (_names.ContainsAny("SuppressStartupWarnings") || FindAdvice(AttributeKind.Locked, added.Place) is not { } advice)
+            return null;
+
+        var remedy = $"{advice}; if this host never runs that handler, add RL0010 to NoWarn in its project file";
+        return Diagnostic.Create(Rules.MissingRegistration, name.GetLocation(), added.DisplayName, added.Place.Name, remedy);
+    }
+
     /// <summary>
     /// Returns RL0010 if the application lacks the registration that the attribute requires. Returns null if the registration might exist, or if
     /// application code might enforce the attribute.
@@ -97,11 +117,12 @@ internal sealed class AttributeCheck
     /// <param name="place">An endpoint or a request.</param>
     /// <param name="displayName">The code as it appears in the message, such as <c>RequireLock</c>.</param>
     /// <param name="location">The location of that code.</param>
-    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string displayName, Location location)
+    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string displayName, Location location) =>
+        FindAdvice(attribute, place) is { } advice ? Diagnostic.Create(Rules.MissingRegistration, location, displayName, place.Name, advice) : null;
+
+    private string? FindAdvice(AttributeKind attribute, Place place)
     {
         var advice = _registrations.FindAdviceIfMissing(attribute, place);
-        if (advice is null || _customReaders.MightRead(attribute, place))
-            return null;
-        return Diagnostic.Create(Rules.MissingRegistration, location, displayName, place.Name, advice);
+        return advice is null || _customReaders.MightRead(attribute, place) ? null : advice;
     }
 }

@@ -12,12 +12,24 @@ internal sealed class Registrations(AnalyzedProject project)
     private const string ServiceCollectionExtensionsType = "RedisLocksServiceCollectionExtensions";
     private const string MediatRExtensionsType = "MediatRLockingExtensions";
 
+    // A library that uses one of these names either makes the registration, or might enforce the attributes with its own code.
+    private static readonly string[] SetupNames =
+    [
+        "AddRedisLocks", "AddEndpointLocking", "AddMediatRLocking", "AddLocking", "AddIdempotency", "AddTestLocking",
+        "LockingBehavior", "LockingStreamBehavior", "IMessageLocks", "ILockProvider", "IDistributedLock",
+    ];
+
+    private readonly Lazy<bool> _mightBeRegisteredElsewhere = new(() => project.HasTests || MightLibraryRegister(project));
+
+    /// <summary>Gets a value indicating whether any attribute can lack its registration. This is false for most projects, and is cached.</summary>
+    public bool CanBeMissing => project.IsExecutable && !_mightBeRegisteredElsewhere.Value;
+
     /// <summary>Returns advice with the call to add, or null if the call exists or might be in another project.</summary>
     /// <param name="attribute">The attribute.</param>
     /// <param name="place">The kind of declaration that has the attribute: an endpoint or a MediatR request.</param>
     public string? FindAdviceIfMissing(AttributeKind attribute, Place place)
     {
-        if (!project.IsExecutable)
+        if (!CanBeMissing)
             return null;
 
         var isRequest = place == Place.Request;
@@ -26,12 +38,21 @@ internal sealed class Registrations(AnalyzedProject project)
         if (!lacksOlderCall || FindAdvice(package) is not { } advice)
             return null;
 
-        // A referenced library or a test host might make the registration.
-        if (project.Libraries.Count > 0 || project.HasTests)
-            return null;
-
         var hasMisplacedCall = isRequest && HasCallTo(EndpointExtensionsType, "AddLocking");
         return hasMisplacedCall ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
+    }
+
+    private static bool MightLibraryRegister(AnalyzedProject project)
+    {
+        if (project.Libraries.Count == 0)
+            return false;
+
+        // These calls load the adapters by name, and a library can supply an adapter that this project's compilation doesn't see.
+        if (project.Names.ContainsAny("AddRedisLocks", "AddTestLocking"))
+            return true;
+
+        // The call can also be in a dependency that a library hides from this project.
+        return project.Libraries.Any(library => library.Code is not { } code || SetupNames.Any(code.Uses) || !code.Dependencies.All(project.References));
     }
 
     // AddRedisLocks registers the features of all referenced packages. Returns null if the application already calls it and references the package.
@@ -57,8 +78,12 @@ internal sealed class Registrations(AnalyzedProject project)
         return !isRegistered && project.Names.ContainsAny("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
     }
 
-    private bool LacksRequestRegistration() =>
-        !HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking") && project.Names.ContainsAny("AddMediatR");
+    private bool LacksRequestRegistration()
+    {
+        var usesMediatR = project.Names.ContainsAny("AddMediatR")
+            || project.Libraries.Any(library => library.Code is { } code && project.Names.ContainsAny([.. code.MediatRMethods]));
+        return usesMediatR && !HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking");
+    }
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
     private bool HasCallTo(string type, params string[] methods) =>

@@ -19,19 +19,33 @@ public enum LibraryForm
 /// <summary>Adds a referenced library to the project that a test analyzes.</summary>
 internal static class OtherProject
 {
-    public static Project WithLibrary(this Project project, LibraryForm form, string source)
+    public static Project WithLibrary(this Project project, LibraryForm form, string source, string name = "Library")
     {
-        var library = CSharpCompilation.Create(
-            "Library",
-            [CSharpSyntaxTree.ParseText($"using Microsoft.Extensions.DependencyInjection; using RedisLocking; {source}")],
-            project.MetadataReferences,
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
-        using var image = new MemoryStream();
-        var isFullAssembly = form is not LibraryForm.ReferenceAssembly;
-        var result = library.Emit(image, options: new EmitOptions(metadataOnly: !isFullAssembly, includePrivateMembers: isFullAssembly));
-        result.Success.ShouldBeTrue();
+        var library = Compile(project, name, source);
+        var image = Emit(library, isFullAssembly: form is not LibraryForm.ReferenceAssembly);
+        return project.AddMetadataReference(form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image));
+    }
 
-        MetadataReference reference = form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image.ToArray());
-        return project.AddMetadataReference(reference);
+    /// <summary>Writes a library's implementation and reference assembly to a folder as the SDK does, and references the latter.</summary>
+    public static Project WithBuiltProject(this Project project, DirectoryInfo folder, string name, string source)
+    {
+        var library = Compile(project, name, source);
+        File.WriteAllBytes(Path.Combine(folder.FullName, $"{name}.dll"), Emit(library, isFullAssembly: true));
+        var referencePath = Path.Combine(folder.CreateSubdirectory("ref").FullName, $"{name}.dll");
+        return project.AddMetadataReference(MetadataReference.CreateFromImage(Emit(library, isFullAssembly: false), filePath: referencePath));
+    }
+
+    private static CSharpCompilation Compile(Project project, string name, string source) => CSharpCompilation.Create(
+        name,
+        [CSharpSyntaxTree.ParseText($"using Microsoft.Extensions.DependencyInjection; using RedisLocking; {source}")],
+        project.MetadataReferences,
+        new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
+
+    private static byte[] Emit(CSharpCompilation library, bool isFullAssembly)
+    {
+        using var image = new MemoryStream();
+        var result = library.Emit(image, options: new EmitOptions(metadataOnly: !isFullAssembly, includePrivateMembers: isFullAssembly));
+        result.Success.ShouldBeTrue(string.Join('\n', result.Diagnostics));
+        return image.ToArray();
     }
 }

@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RedisLocking.Analyzers.Places;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Readers;
+
+/// <summary>Finds the locked requests and endpoints of other projects that a call adds to the application. Each library is searched at most once.</summary>
+internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes types)
+{
+    private readonly ConcurrentDictionary<Library, Contents> _contents = new();
+
+    // Comparing the name of each call with this set avoids binding it.
+    private readonly Lazy<HashSet<string>> _setupMethods = new(() =>
+    [
+        .. project.Libraries.Select(library => library.Code).OfType<LibraryCode>().SelectMany(code => code.MediatRMethods.Concat(code.LockedEndpointMethods)),
+    ]);
+
+    /// <summary>Returns one locked type or method that the call adds, or null if it isn't known to add any.</summary>
+    /// <param name="call">A call in the analyzed project.</param>
+    /// <param name="name">The name of the called method.</param>
+    public LockedCode? FindAddedBy(InvocationExpressionSyntax call, string name) => name switch
+    {
+        "AddMediatR" => FindRequest(FindLibraries(call.ArgumentList.DescendantNodes().OfType<SimpleNameSyntax>().SelectMany(project.Names.Bind))),
+        "MapControllers" or "MapControllerRoute" or "MapDefaultControllerRoute" => FindController(),
+        _ when _setupMethods.Value.Contains(name) => FindInSetupMethod(call, name),
+        _ => null,
+    };
+
+    private LockedCode? FindInSetupMethod(InvocationExpressionSyntax call, string name)
+    {
+        if (FindLibraries(project.Names.Bind(call)).FirstOrDefault() is not { Code: { } code } library)
+            return null;
+        if (code.LockedEndpointMethods.Contains(name))
+            return new LockedCode($"[Locked] in {name}", Place.Endpoint);
+        if (!code.MediatRMethods.Contains(name))
+            return null;
+
+        // A library that has no handlers, such as an infrastructure layer, adds those of the projects that it references.
+        var referenced = project.Libraries.Where(other => code.Dependencies.Contains(other.Assembly.Name, StringComparer.Ordinal));
+        return FindRequest(GetContents(library).HasMediatRHandlers ? [library] : referenced);
+    }
+
+    private LockedCode? FindRequest(IEnumerable<Library> libraries) =>
+        libraries.Select(library => GetContents(library).LockedRequest).FirstOrDefault(request => request is not null) is { } locked
+            ? new LockedCode($"the lock of {locked.Name}", Place.Request)
+            : null;
+
+    // MVC adds the controllers of every referenced project, unless the application selects its parts.
+    private LockedCode? FindController()
+    {
+        if (project.Names.ContainsAny("ConfigureApplicationPartManager", "PartManager"))
+            return null;
+
+        var controller = project.Libraries.Select(library => GetContents(library).LockedController).FirstOrDefault(found => found is not null);
+        return controller is null ? null : new LockedCode($"the lock of {controller.Name}", Place.Endpoint);
+    }
+
+    private IEnumerable<Library> FindLibraries(IEnumerable<ISymbol> symbols)
+    {
+        var assemblies = new HashSet<ISymbol?>(symbols.Select(symbol => symbol.ContainingAssembly), SymbolEqualityComparer.Default);
+        return project.Libraries.Where(library => assemblies.Contains(library.Assembly));
+    }
+
+    private Contents GetContents(Library library) => _contents.GetOrAdd(library, Search);
+
+    private Contents Search(Library library)
+    {
+        var classes = AnalyzedProject.GetTypes(library.Assembly.GlobalNamespace)
+            .Where(type => type is { TypeKind: TypeKind.Class, IsAbstract: false })
+            .ToList();
+        var handledRequests = classes
+            .SelectMany(type => type.AllInterfaces)
+            .Where(Frameworks.IsRequestHandler)
+            .Select(handler => handler.TypeArguments.FirstOrDefault())
+            .OfType<INamedTypeSymbol>()
+            .ToList();
+
+        // The types are sorted, because their order differs between source code and metadata.
+        return new Contents(
+            HasMediatRHandlers: handledRequests.Count > 0 || classes.Exists(type => type.Is("MediatR.INotificationHandler")),
+            LockedRequest: handledRequests.Where(IsLockedRequest).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault(),
+            LockedController: classes.Where(IsLockedController).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault());
+    }
+
+    private bool IsLockedRequest(INamedTypeSymbol type) => type.WithBaseTypes().Any(HasLockedAttribute) || type.Is("RedisLocking.ILockedMessage");
+
+    private bool IsLockedController(INamedTypeSymbol type) =>
+        type.DeclaredAccessibility == Accessibility.Public && Frameworks.IsController(type) && type.GetMembers().Append(type).Any(HasLockedAttribute);
+
+    private bool HasLockedAttribute(ISymbol symbol) => types.FindLockedAttribute(symbol) is not null;
+
+    /// <summary>Represents locked code of another project.</summary>
+    /// <param name="DisplayName">The code as it appears in the message.</param>
+    /// <param name="Place">An endpoint or a request.</param>
+    internal sealed record LockedCode(string DisplayName, Place Place);
+
+    private sealed record Contents(bool HasMediatRHandlers, INamedTypeSymbol? LockedRequest, INamedTypeSymbol? LockedController);
+}
