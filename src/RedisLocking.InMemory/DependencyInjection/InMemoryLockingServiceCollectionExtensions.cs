@@ -27,7 +27,7 @@ public static class InMemoryLockingServiceCollectionExtensions
         AttributeGuards.Add(services);
         ProviderServices.Add(services, provider => provider.GetRequiredService<InMemoryLockProvider>().Answers);
         return services
-            .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<InMemoryLockProvider>())
+            .AddSingleton<ILockProvider>(ResolveAsApplicationProvider)
             .AddSingleton(provider => provider.GetRequiredService<InMemoryLockProvider>().Administration);
     }
 
@@ -52,6 +52,12 @@ public static class InMemoryLockingServiceCollectionExtensions
         return services
             .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<InMemoryLockProvider>(key))
             .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<InMemoryLockProvider>(key).Administration);
+    }
+
+    private static InMemoryLockProvider ResolveAsApplicationProvider(IServiceProvider services)
+    {
+        services.GetService<IReplacedProviderListener>()?.OnReplacedByInMemoryLocks();
+        return services.GetRequiredService<InMemoryLockProvider>();
     }
 
     private static void AddValidatedOptions(IServiceCollection services, string name, Action<InMemoryLockOptions>? configure)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Configuration;
@@ -64,6 +65,7 @@ public static class RedisLocksServiceCollectionExtensions
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<LockPolicies>>(defaultPolicies));
         if (connectionName is not null)
             services.AddHostedService<ConnectionStringCheck>();
+        services.TryAddSingleton<IReplacedProviderListener, InMemoryLocksCheck>();
         AttributeGuards.AddAdapters(services);
     }
 
