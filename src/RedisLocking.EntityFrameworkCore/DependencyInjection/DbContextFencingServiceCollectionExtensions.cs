@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RedisLocking;
@@ -7,7 +8,6 @@ using RedisLocking.Core.Requests.Providers;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Interceptors;
 using RedisLocking.EntityFrameworkCore.Leases;
 using RedisLocking.EntityFrameworkCore.Responses;
 using RedisLocking.EntityFrameworkCore.SetUp;
@@ -47,13 +47,14 @@ public static class DbContextFencingServiceCollectionExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } previous)
+        if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } descriptor)
         {
             // AddFence must not be ignored after AddFencing, because the context would then lack the automatic fence.
-            var wasRecommended = previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsFromAddFence: true };
+            var previous = (FencingRegistration<TContext>)descriptor.ImplementationInstance!;
+            var wasRecommended = previous.Options.IsFromAddFence;
             var isAddFenceAfterAddFencing = options.IsFromAddFence && !wasRecommended;
             if (configure is null && !isAddFenceAfterAddFencing)
-                return services;
+                return AddOptionsConfiguration(services, previous);
 
             var previousMethod = wasRecommended ? nameof(AddFence) : nameof(AddFencing);
             var remedy = isAddFenceAfterAddFencing ? "Remove that call, and set its options in AddFence." : "Set its options in the first call.";
@@ -69,7 +70,7 @@ public static class DbContextFencingServiceCollectionExtensions
         services.AddSingleton<IFencedWork>(new FencedAttribute<TContext>());
         services.TryAddSingleton(new FencedDatabase());
         services.TryAddSingleton<StartupChecks>();
-        services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
+        AddOptionsConfiguration(services, registration);
         UpdateAnyContextRecordsTokenOnAcquire(services);
         if (options.IsFromAddFence || options.GuardOwnTransactions)
             services.AddHostedService<LockProviderCheck>();
@@ -81,6 +82,14 @@ public static class DbContextFencingServiceCollectionExtensions
             services.AddSingleton<IAnswerStore, DbContextResponseStore<TContext>>();
         if (options.RemoveOldRows)
             services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync);
+        return services;
+    }
+
+    // A test fixture that replaces the database removes this service, and restores it by calling AddFence again.
+    private static IServiceCollection AddOptionsConfiguration<TContext>(IServiceCollection services, FencingRegistration<TContext> registration)
+        where TContext : DbContext
+    {
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IDbContextOptionsConfiguration<TContext>>(registration));
         return services;
     }
 
@@ -106,7 +115,6 @@ public static class DbContextFencingServiceCollectionExtensions
             RecordsTokenOnAcquire = options.RecordTokenOnAcquire,
         });
         services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
-        services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.OnOptionsBuilt(scope, typeof(TContext)));
         services.AddHostedService<StartupCheckService>();
     }
 

@@ -20,6 +20,10 @@ public static class FenceHostBuilderExtensions
     /// acquire in code is fenced only inside <c>lease.RunWithFenceAsync</c>.
     /// </para>
     /// <para>
+    /// If a test removes the registrations of <c>IDbContextOptionsConfiguration&lt;TContext&gt;</c>, call this method again without options to restore the
+    /// fence with its original options.
+    /// </para>
+    /// <para>
     /// The release of a lock is deferred until the work of its request is committed. Unsaved changes defer the release only if EF Core detects them and
     /// the request has used that context. Sending a command counts as use, as does attaching, adding, updating, or removing an entity. A lease with a
     /// <c>MinHold</c> is released when the scope requests it again. Outside <c>[Fenced]</c>, read locks and permits are released with their request.

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Requests.SetUp;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Interceptors;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
@@ -68,10 +69,17 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
     }
 }
 
-/// <summary>Lets the container find the <see cref="FencingRegistration"/> of a context type.</summary>
+/// <summary>Lets the container find the <see cref="FencingRegistration"/> of a context type, and adds the fence to the options of that context.</summary>
 internal sealed class FencingRegistration<TContext>(DbContextFencingOptions options, IServiceCollection services)
-    : FencingRegistration(typeof(TContext), options, services)
+    : FencingRegistration(typeof(TContext), options, services), IDbContextOptionsConfiguration<TContext>
     where TContext : DbContext
 {
     public static TContext ResolveContext(IServiceProvider scope) => (TContext)Resolve(scope, typeof(TContext));
+
+    public void Configure(IServiceProvider serviceProvider, DbContextOptionsBuilder optionsBuilder)
+    {
+        FencingOptionsExtension.AddTo(optionsBuilder, Options, IsInTest(serviceProvider));
+        if (Options.GuardOwnTransactions)
+            ScopeContexts.OnOptionsBuilt(serviceProvider, typeof(TContext));
+    }
 }
