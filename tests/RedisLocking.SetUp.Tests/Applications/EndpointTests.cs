@@ -68,8 +68,12 @@ public sealed class EndpointTests
     [InlineData(RequireLock)]
     [InlineData(RequireIdempotency)]
     [InlineData("""app.MapGroup("").RequireLock("a").MapPost("/", Work.Run);""")]
-    public Task Request_fails_if_a_convention_is_used_without_any_registration(string endpoint) =>
-        new Application(Pipeline: endpoint) { Provider = ".AddOptions()" }.ShouldFailTheRequestAsync(Remedy);
+    public Task Request_fails_if_a_convention_is_used_without_any_registration(string endpoint)
+    {
+        var convention = endpoint == RequireIdempotency ? "RequireIdempotency" : "RequireLock";
+        var message = $"{convention}, but the services that enforce it are not registered. {Remedy}";
+        return new Application(Pipeline: endpoint) { Provider = ".AddOptions()" }.ShouldFailTheRequestAsync(message);
+    }
 
     [Fact]
     public async Task Analyzer_warns_about_an_attribute_without_any_registration() =>

@@ -16,9 +16,17 @@ internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Na
 
     public const string SetupRemedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
 
-    public static UnenforcedAttributeUsage ForEndpoint(string name, object? endpoint, string remedy = SetupRemedy) => new(
-        AttributePlaces.Endpoints, name,
-        $"The endpoint '{endpoint}' has the [{name}] attribute, but the services that enforce it are not registered. {remedy}");
+    public static UnenforcedAttributeUsage ForEndpoint(string name, object? endpoint, string remedy = SetupRemedy)
+    {
+        // A convention adds the attribute to the endpoint's metadata, so the two can't be distinguished.
+        var usage = name switch
+        {
+            Locked => "uses [Locked] or RequireLock",
+            Idempotent => "uses [Idempotent] or RequireIdempotency",
+            _ => $"has the [{name}] attribute",
+        };
+        return new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' {usage}, but the services that enforce it are not registered. {remedy}");
+    }
 
     public static UnenforcedAttributeUsage ForRequest(Type request, string remedy = SetupRemedy) => new(
         AttributePlaces.MediatRRequests, GetAttributeName(request),
