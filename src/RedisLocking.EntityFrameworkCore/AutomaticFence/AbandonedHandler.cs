@@ -1,14 +1,12 @@
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-/// <summary>
-/// Represents a handler that shares its context with a sender that has stopped waiting for it. A save that writes one of the handler's entities is fenced,
-/// regardless of which of them calls it.
-/// </summary>
+/// <summary>Represents a handler that shares its context with a sender that has stopped waiting for it.</summary>
 /// <remarks>
 /// EF Core doesn't report who changes a property, so an entity belongs to the code that has loaded or attached it. This class lists the sender's entities
 /// rather than the handler's, so that an entity that it misses is fenced.
@@ -32,17 +30,30 @@ internal sealed class AbandonedHandler : IDisposable
         _context = context;
         _changeTracker = context.ChangeTracker;
         Request = request;
+        _changeTracker.Tracked += OnTracked;
+        _changeTracker.DetectingEntityChanges += OnDetectingChanges;
+        _changeTracker.DetectedEntityChanges += OnDetectedChanges;
 
         var changed = ChangedEntities.TryFind(context);
         foreach (var entity in priorEntities.Where(entity => changed?.Contains(entity) is false))
             _entitiesOfSender.TryAdd(entity, null);
-
-        _changeTracker.Tracked += OnTracked;
-        _changeTracker.DetectingEntityChanges += OnDetectingChanges;
-        _changeTracker.DetectedEntityChanges += OnDetectedChanges;
+        IsFenced = changed is not { Count: 0 };
     }
 
     public RunningRequest Request { get; }
+
+    /// <summary>
+    /// Gets or sets whether the next save is fenced if it writes one of the handler's entities. That's the case if the handler had changes when it was
+    /// abandoned, or has used the context since its last save. Any other change might be the sender's, which must not be rejected.
+    /// </summary>
+    public bool IsFenced { get; set; }
+
+    /// <summary>Gets or sets whether the sender has used the context for another message.</summary>
+    public bool HasSuccessor { get; set; }
+
+    public bool IsUnlocked => HeldLock.From(Request).Any(static held => held.IsLost || held.Lease is LockLease { WasReleasedIntact: true });
+
+    public bool IsInCurrentFlow => RunningRequest.FindIncludingEnded(request => request == Request) is not null;
 
     public bool Owns(object entity) => !_entitiesOfSender.TryGetValue(entity, out _);
 
@@ -63,7 +74,7 @@ internal sealed class AbandonedHandler : IDisposable
     private void OnTracked(object? sender, EntityTrackedEventArgs e)
     {
         // An entity that change detection finds in a navigation belongs to the owner of that navigation.
-        var belongsToHandler = _examinedEntity is { } parent ? Owns(parent) : RunningRequest.InCurrentFlow().Contains(Request);
+        var belongsToHandler = _examinedEntity is { } parent ? Owns(parent) : IsInCurrentFlow;
         if (belongsToHandler)
             _entitiesOfSender.Remove(e.Entry.Entity);
         else

@@ -6,7 +6,7 @@ using RedisLocking.Core.Requests.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-/// <summary>Tracks each <see cref="AbandonedHandler"/> of a context until it has completed and its changes are saved.</summary>
+/// <summary>Tracks each <see cref="AbandonedHandler"/> of a context until the first save after it has completed.</summary>
 internal sealed class AbandonedHandlerTracker(DbContext context)
 {
     // Immutable, because a handler can complete while another thread uses the context.
@@ -17,19 +17,22 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
 
     public bool IsEmpty => _handlers.IsEmpty;
 
+    public AbandonedHandler? Find(RunningRequest request) => _handlers.Find(handler => handler.Request == request);
+
     /// <summary>Remembers the entities that the context tracks when a message first uses it, because its handler might be abandoned later.</summary>
     /// <param name="message">The message.</param>
     /// <param name="changedEntity">An entity that the handler has already attached or changed, or null.</param>
-    public void CapturePriorEntities(RunningRequest message, object? changedEntity)
+    public void OnFirstUse(RunningRequest message, object? changedEntity)
     {
+        foreach (var handler in _handlers.Where(static handler => !handler.IsInCurrentFlow))
+            handler.HasSuccessor = true;
+
         var entries = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context));
         if (changedEntity is not null)
             entries.RemoveAll(entry => ReferenceEquals(EntryReader.GetEntity(entry), changedEntity));
         if (entries.Count > 0)
             LazyInitializer.EnsureInitialized(ref _priorEntries, static () => []).AddOrUpdate(message, entries);
     }
-
-    public AbandonedHandler? Find(RunningRequest request) => _handlers.Find(handler => handler.Request == request);
 
     /// <summary>Starts to track the handler of a request, unless that was already done.</summary>
     public void Add(RunningRequest request)
@@ -39,32 +42,51 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
 
         List<IUpdateEntry>? priorEntries = null;
         _priorEntries?.Remove(request, out priorEntries);
-        var handler = new AbandonedHandler(context, request, priorEntries?.Select(EntryReader.GetEntity) ?? []);
-        ImmutableInterlocked.Update(ref _handlers, static (current, added) => current.Add(added), handler);
+        try
+        {
+            var handler = new AbandonedHandler(context, request, priorEntries?.Select(EntryReader.GetEntity) ?? []);
+            ImmutableInterlocked.Update(ref _handlers, static (current, added) => current.Add(added), handler);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The handler is disposing the context on another thread, so nothing can save its changes.
+        }
     }
 
-    /// <summary>Stops tracking a handler that has completed, unless it might leave unsaved changes. Returns whether it might.</summary>
-    public bool OnCompleted(AbandonedHandler handler)
+    /// <summary>Reports that the current async flow sends a command, or attaches or changes an entity through EF Core.</summary>
+    public void OnUse()
     {
-        var mayHaveChanges = handler.MayHaveChanges();
-        if (!mayHaveChanges)
-            Remove(handler);
-        return mayHaveChanges;
+        if (IsEmpty)
+            return;
+
+        foreach (var handler in _handlers.Where(static handler => handler is { Request.HasEnded: false, IsInCurrentFlow: true }))
+            handler.IsFenced = true;
     }
 
-    /// <summary>Returns the locks of the handlers that own one of the unsaved entities, and stops tracking the completed handlers that own none.</summary>
-    public List<HeldLock> FindLocks(HashSet<object> unsavedEntities)
+    /// <summary>Returns the locks that fence a save of these entities. Logs a warning if it writes a handler's entity with neither lock nor fence.</summary>
+    public List<HeldLock> BeforeSave(HashSet<object> unsavedEntities, FenceWarnings warnings)
     {
         List<HeldLock> locks = [];
-        foreach (var handler in _handlers)
+        foreach (var handler in _handlers.Where(handler => unsavedEntities.Any(handler.Owns)))
         {
-            if (unsavedEntities.Any(handler.Owns))
+            if (handler.IsFenced)
                 locks.AddRange(HeldLock.From(handler.Request));
-            else if (handler.Request.HasEnded)
-                Remove(handler);
+            else if (handler is { IsUnlocked: true, HasSuccessor: false })
+                warnings.OnWriteAfterRequest(handler.Request);
         }
 
         return locks;
+    }
+
+    /// <summary>Reports a successful save. Entities remain unsaved if the application accepts their changes only later.</summary>
+    public void AfterSave(HashSet<object> unsavedEntities)
+    {
+        foreach (var handler in _handlers.Where(handler => !unsavedEntities.Any(handler.Owns)))
+        {
+            handler.IsFenced = false;
+            if (handler.Request.HasEnded)
+                Remove(handler);
+        }
     }
 
     public void Clear()

@@ -44,7 +44,7 @@ internal sealed partial class ContextFence
         transaction?.UnusedSince = null;
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
-            locks = [.. locks.Union(_entityTracker.GetLocksOfUnsavedChanges())];
+            locks = [.. locks.Union(_entityTracker.GetLocksOfUnsavedChanges(Warnings))];
 
         await CommitIfReaderClosedAsync().ConfigureAwait(false);
         if (_hiddenTransaction is not null)

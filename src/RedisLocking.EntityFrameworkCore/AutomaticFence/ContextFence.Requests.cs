@@ -24,7 +24,7 @@ internal sealed partial class ContextFence
         }
     }
 
-    /// <summary>Fences the changes of a handler whose sender has stopped waiting, including its future changes.</summary>
+    /// <summary>Starts to fence the changes of a handler whose sender has stopped waiting for it, whoever saves them.</summary>
     public void OnRequestAbandoned(RunningRequest request)
     {
         List<HeldLock> locks = [.. HeldLock.From(request)];
@@ -48,7 +48,7 @@ internal sealed partial class ContextFence
         var isStillGuarded = request.IsFenced && FencedHandlers.IsRunningInDatabaseOf(Context);
         var hasUnsaved = false;
         if (abandonedHandler is not null)
-            hasUnsaved = _entityTracker.AbandonedHandlers.OnCompleted(abandonedHandler);
+            hasUnsaved = TrackCompletedHandler(abandonedHandler, belongsToScope);
         else if (belongsToScope && locks.Count > 0 && !isStillGuarded)
             hasUnsaved = _entityTracker.TrackUnsavedChanges(request, locks);
         else if (request is RunningLease && locks.Count > 0)
@@ -56,7 +56,10 @@ internal sealed partial class ContextFence
 
         var isInOpenTransactionScope = _transaction is { DriverTransaction: null, IsOpen: true };
         var openTransaction = hasTransaction || isInOpenTransactionScope ? _transaction : null;
-        _entityTracker.OldEntities.OnRequestCompleted(request, IsUncommitted);
+
+        // The entities that a later message has loaded in the meantime aren't old.
+        if (abandonedHandler is not { HasSuccessor: true })
+            _entityTracker.OldEntities.OnRequestCompleted(request, IsUncommitted);
         if (hasUnsaved || hasTransaction || isInOpenTransactionScope)
         {
             foreach (var held in locks)
@@ -77,9 +80,11 @@ internal sealed partial class ContextFence
     public void CapturePriorChanges(RunningLease call, bool hasWorkStarted, object? changedEntity) =>
         _entityTracker.CapturePriorChanges(call, hasWorkStarted, changedEntity);
 
-    /// <inheritdoc cref="AbandonedHandlerTracker.CapturePriorEntities"/>
-    public void CapturePriorEntities(RunningRequest message, object? changedEntity) =>
-        _entityTracker.AbandonedHandlers.CapturePriorEntities(message, changedEntity);
+    /// <inheritdoc cref="AbandonedHandlerTracker.OnFirstUse"/>
+    public void OnFirstUse(RunningRequest message, object? changedEntity) => _entityTracker.AbandonedHandlers.OnFirstUse(message, changedEntity);
+
+    /// <inheritdoc cref="AbandonedHandlerTracker.OnUse"/>
+    public void OnUse() => _entityTracker.AbandonedHandlers.OnUse();
 
     /// <inheritdoc cref="OldEntityTracker.Watch"/>
     public void WatchOldEntities(RunningRequest request) => _entityTracker.OldEntities.Watch(request);
@@ -92,7 +97,7 @@ internal sealed partial class ContextFence
     public void OnSaved()
     {
         _hiddenTransactionOfSave = null;
-        _entityTracker.ForgetSaved();
+        _entityTracker.OnSaved();
 
         // An interceptor might have run this save at the start of another one, which must still be checked.
         _entityTracker.ResetSaveChecks();
@@ -124,5 +129,14 @@ internal sealed partial class ContextFence
     {
         var unrecorded = HeldLock.FromCurrentFlow().Where(held => !held.WasRecorded);
         _checker.SnapshotWarning.Check(GetCurrentTransaction(), unrecorded, LockEnlistment.TokenRecorded);
+    }
+
+    // Returns whether the lock should wait for a save. If the handler's entities have no changes now, a later change is the sender's.
+    private static bool TrackCompletedHandler(AbandonedHandler handler, bool belongsToScope)
+    {
+        var mayHaveChanges = handler.MayHaveChanges();
+        if (!mayHaveChanges)
+            handler.IsFenced = false;
+        return mayHaveChanges && belongsToScope;
     }
 }

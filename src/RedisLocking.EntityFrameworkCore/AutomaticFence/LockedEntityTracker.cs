@@ -18,7 +18,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     private ImmutableList<UnsavedChanges> _unsaved = [];
     private CompletedRequest? _watchedRequest;
     private bool _hasCheckedSave;
-    private List<HeldLock> _locksOfAbandonedHandlers = [];
+    private List<HeldLock>? _locksOfAbandonedHandlers;
 
     // The keys are weak, because the context isn't notified when a call completes without having used it.
     private ConditionalWeakTable<RunningRequest, PriorChanges>? _priorChanges;
@@ -30,12 +30,16 @@ internal sealed class LockedEntityTracker(DbContext context)
     public bool HasUnsaved => !AbandonedHandlers.IsEmpty || _unsaved.Exists(static changes => changes.IsFenced);
 
     /// <summary>Returns the locks of completed or abandoned requests whose changes are still unsaved. The save that writes them is also fenced.</summary>
-    public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
+    public IEnumerable<HeldLock> GetLocksOfUnsavedChanges(FenceWarnings warnings)
     {
         if (!_hasCheckedSave)
+        {
             ForgetSaved();
+            _locksOfAbandonedHandlers = AbandonedHandlers.IsEmpty ? null : AbandonedHandlers.BeforeSave(FindUnsavedEntities(), warnings);
+        }
+
         _hasCheckedSave = true;
-        return [.. _unsaved.Select(changes => changes.Lock), .. _locksOfAbandonedHandlers];
+        return [.. _unsaved.Select(changes => changes.Lock), .. _locksOfAbandonedHandlers ?? []];
     }
 
     /// <summary>Makes the next command of a save examine the tracked entities again.</summary>
@@ -46,20 +50,12 @@ internal sealed class LockedEntityTracker(DbContext context)
         OldEntities.ResetSaveCheck();
     }
 
-    /// <summary>
-    /// Removes the locks whose changes are no longer pending. Call this after each save, because a later change to the same entity isn't made under those
-    /// locks.
-    /// </summary>
-    public void ForgetSaved()
+    /// <summary>Removes the locks whose changes were saved, because a later change to the same entity isn't made under those locks.</summary>
+    public void OnSaved()
     {
-        _locksOfAbandonedHandlers.Clear();
-        if (_unsaved.IsEmpty && AbandonedHandlers.IsEmpty)
-            return;
-
-        // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
-        var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
-        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
-        _locksOfAbandonedHandlers = AbandonedHandlers.FindLocks(unsaved);
+        ForgetSaved();
+        if (!AbandonedHandlers.IsEmpty)
+            AbandonedHandlers.AfterSave(FindUnsavedEntities());
     }
 
     public void Clear()
@@ -67,7 +63,7 @@ internal sealed class LockedEntityTracker(DbContext context)
         _unsaved = [];
         _priorChanges = null;
         _watchedRequest = null;
-        _locksOfAbandonedHandlers.Clear();
+        _locksOfAbandonedHandlers = null;
         AbandonedHandlers.Clear();
         OldEntities.Clear();
     }
@@ -129,6 +125,19 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// <summary>Does the same as <see cref="TrackUnsavedChanges"/> for a context that might be in use on another thread.</summary>
     public bool TrackUnsavedChangesWithoutDetection(RunningRequest request, List<HeldLock> locks) =>
         TrackUnsaved(request, locks, EntryReader.FindUnsaved(context));
+
+    // Removes the locks whose changes are no longer pending.
+    private void ForgetSaved()
+    {
+        if (_unsaved.Count == 0)
+            return;
+
+        var unsaved = FindUnsavedEntities();
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
+    }
+
+    // The change tracker is enumerated each time, because a cached entry would retain its state after ChangeTracker.Clear.
+    private HashSet<object> FindUnsavedEntities() => TrackedEntities.ToEntitySet(TrackedEntities.GetWithoutDetection(context).Where(TrackedEntities.IsUnsaved));
 
     // A save writes all changes under the current leases. If it fails, they all remain subject to those leases.
     private void ForgetPriorChanges()

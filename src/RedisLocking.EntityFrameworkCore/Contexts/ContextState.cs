@@ -169,6 +169,7 @@ internal sealed class ContextState
         if (Fence is null)
             return;
 
+        Fence.OnUse();
         Fence.DependOnCurrentLocks();
 
         // Only the current transaction is tracked by the scope. _outer can still refer to one that has completed.
@@ -307,7 +308,7 @@ internal sealed class ContextState
                 }
 
                 if (request.MessageType is not null)
-                    Fence?.CapturePriorEntities(request, changedEntity);
+                    Fence?.OnFirstUse(request, changedEntity);
                 if (request.HasOutlivedCaller)
                     TrackAbandonedHandler(request);
             }
@@ -333,13 +334,12 @@ internal sealed class ContextState
     {
         lock (_requests)
         {
-            if (!_requests.TryGetValue(request, out var callback))
+            if (!_requests.ContainsKey(request))
                 return;
 
-            // If only the sender has stopped waiting, this method must run again when the handler completes.
+            // If only the sender has stopped waiting, this method runs again when the handler completes.
             if (request is { HasOutlivedCaller: true, HasEnded: false })
             {
-                request.OnCompleting(callback);
                 TrackAbandonedHandler(request);
                 return;
             }
@@ -358,14 +358,13 @@ internal sealed class ContextState
         }
     }
 
-    /// <summary>Fences the changes of a handler whose sender has stopped waiting for it, if that sender can save them.</summary>
     private void TrackAbandonedHandler(RunningRequest request)
     {
-        if (Fence is null || request.Transactions is not ScopeContexts scope || !scope.Owns(Context, request))
+        if (Fence is null)
             return;
 
         Fence.OnRequestAbandoned(request);
-        scope.OnRequestCompleted(request);
+        (request.Transactions as ScopeContexts)?.OnRequestCompleted(request);
     }
 
     private bool IsGuardedBy(ILockLease lease) => _guarded is { } guarded && guarded.Leases.Includes(lease);
@@ -374,9 +373,7 @@ internal sealed class ContextState
     private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? openTransaction)
     {
         var scope = request.Transactions as ScopeContexts;
-
-        // If the sender has continued, treat its contexts like those of another scope, which might be in use on another thread.
-        var belongsToScope = scope is not null && !request.HasOutlivedCaller && scope.Owns(Context, request);
+        var belongsToScope = scope is not null && scope.Owns(Context, request);
         var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: openTransaction is not null);
         scope?.OnRequestCompleted(request);
         if (!request.OwnsLease)

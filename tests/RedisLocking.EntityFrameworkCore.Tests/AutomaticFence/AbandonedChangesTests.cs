@@ -105,9 +105,11 @@ public sealed class AbandonedChangesTests(Databases databases) : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(ChangesAndFlag))]
-    public async Task Sender_cannot_save_the_change_of_a_running_handler_after_a_newer_holder(Change change, bool changesAfterSend)
+    public async Task Sender_cannot_save_the_change_of_a_running_handler_after_a_newer_holder(Change change, bool usesContextAfterSend)
     {
-        var call = await AbandonWithChangeAsync(change, changesAfterSend);
+        var call = await AbandonAsync(timesOut: false, () => usesContextAfterSend ? Task.CompletedTask : ChangeAsync(change));
+        if (usesContextAfterSend)
+            await call.ResumeAsync(() => ChangeAsync(change));
         _locks.Lose(LockName);
         await IncrementElsewhereAsync();
 
@@ -155,6 +157,58 @@ public sealed class AbandonedChangesTests(Databases databases) : IAsyncLifetime
         _log.Lines.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Change_that_might_be_from_a_catch_block_is_saved_with_a_warning_after_a_newer_holder(bool completesHandler)
+    {
+        var call = await AbandonAsync(timesOut: true, () => Db.LoadOrderAsync(_orderId));
+        Db.Orders.Local.Single().Destination.City = "Oslo";
+        if (completesHandler)
+            await CompleteAndReleaseAsync(call);
+        else
+            _locks.Lose(LockName);
+        await IncrementElsewhereAsync();
+
+        (await Db.SaveChangesAsync()).ShouldBe(1);
+
+        _log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);
+        await call.CompleteAsync();
+    }
+
+    [Fact]
+    public async Task Catch_block_changes_an_entity_that_the_running_handler_has_saved_without_a_warning()
+    {
+        var call = await AbandonAsync(timesOut: true, () => ChangeAsync(Change.Property));
+        await call.ResumeAsync(() => Db.SaveChangesAsync());
+
+        Db.Orders.Local.Single().Destination.City = "Oslo";
+
+        (await Db.SaveChangesAsync()).ShouldBe(1);
+        _log.Lines.ShouldBeEmpty();
+        await call.CompleteAsync();
+    }
+
+    [Fact]
+    public async Task Entity_of_the_next_message_is_not_reported_as_old_if_an_abandoned_handler_completes_during_that_message()
+    {
+        var job = Db.Add(new Job()).Entity;
+        await Db.SaveChangesAsync();
+        Db.ChangeTracker.Clear();
+        var call = await AbandonAsync(timesOut: true, () => Db.LoadOrderAsync(_orderId));
+
+        await Sender.Send(new ScriptedRequest("job", async () =>
+        {
+            var loaded = await Db.Jobs.SingleAsync(other => other.Id == job.Id);
+            await call.CompleteAsync();
+            await Eventually.BecomesTrueAsync(() => !_locks.Held.Contains(LockName), "the first lock is released");
+            loaded.HasFailed = true;
+            await Db.SaveChangesAsync();
+        }));
+
+        _log.Lines.ShouldBeEmpty();
+    }
+
     [Fact]
     public async Task Catch_block_saves_its_own_changes_after_discarding_the_changes_of_the_handler()
     {
@@ -180,7 +234,6 @@ public sealed class AbandonedChangesTests(Databases databases) : IAsyncLifetime
         Db.Orders.Local.Single().Destination.City = "Oslo";
 
         (await Db.SaveChangesAsync()).ShouldBe(1);
-        _log.Lines.ShouldBeEmpty();
     }
 
     [Theory]

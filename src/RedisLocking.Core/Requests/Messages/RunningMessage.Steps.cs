@@ -55,8 +55,7 @@ internal sealed partial class RunningMessage
 
     private async ValueTask ContinueWithoutSenderAsync(IDisposable? leaseScope)
     {
-        HasOutlivedCaller = true;
-        RunCompletionCallbacks();
+        OnCallerStoppedWaiting();
 
         // Work that a behavior has moved to the background must not be canceled with the sender, or when the lock is eventually released.
         _handlerCancellation?.Dispose();

@@ -67,7 +67,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     public virtual bool OwnsLease => true;
 
     /// <summary>Gets a value indicating whether the request still runs although its caller has continued, and might be using the same services.</summary>
-    public bool HasOutlivedCaller { get; protected set; }
+    public bool HasOutlivedCaller { get; private set; }
 
     /// <summary>Gets a value indicating whether the request completes without its handler, which has run for too long after its caller continued.</summary>
     public bool IsHandlerHung { get; protected set; }
@@ -138,7 +138,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         }
     }
 
-    /// <summary>Registers a callback that runs once, before the lock is released: when the handler completes, or when its caller stops waiting.</summary>
+    /// <summary>Registers a callback that runs after the handler completes and before its lock is released.</summary>
+    /// <remarks>If the caller stops waiting for the handler, the callback also runs at that time, when <see cref="HasEnded"/> is still false.</remarks>
     public void OnCompleting(Action action) => ImmutableInterlocked.Update(ref _completionCallbacks, static (actions, added) => actions.Add(added), action);
 
     /// <summary>Removes a callback of <see cref="OnCompleting"/>, so that a long-running request doesn't retain it.</summary>
@@ -226,11 +227,13 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <param name="lease">The lease, or null if the request has none. If its release is deferred, disposing it only returns it to the transaction.</param>
     protected virtual ValueTask ReleaseAsync(ILockLease? lease) => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>Runs the callbacks of <see cref="OnCompleting"/>, and removes them.</summary>
-    protected void RunCompletionCallbacks()
+    /// <summary>Reports that the caller continues while the handler is still running.</summary>
+    protected void OnCallerStoppedWaiting()
     {
-        var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
-        foreach (var action in callbacks)
+        // A callback that is registered concurrently either runs here, or its owner sees the flag.
+        HasOutlivedCaller = true;
+        Interlocked.MemoryBarrier();
+        foreach (var action in _completionCallbacks)
             action();
     }
 
@@ -240,7 +243,9 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     {
         // In a fenced transaction, the request ends only after its nested requests, in ReleaseInTurnAsync.
         _hasEnded = Transaction is null;
-        RunCompletionCallbacks();
+        var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
+        foreach (var action in callbacks)
+            action();
 
         // The release needn't be deferred for a fenced request, because the database makes the next holder wait for the commit. A shared lease is released
         // by its owner.
