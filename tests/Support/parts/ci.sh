@@ -9,8 +9,8 @@
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
 #   Category=Databases           the "databases" command, on MongoDB
 #
-# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, .NET 11, the newest Redis and Valkey, the native
-# executable of the tool, the clients, the demo and the linters.
+# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the newest Redis and Valkey, the examples of the
+# clients, the demo and the linters.
 # "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
@@ -47,11 +47,9 @@ measure sdk-only run_command sdk-only --no-build
 
 tune_for_short_programs
 suite=ci run_queue 2 <<JOBS || stop "A command did not run to completion."
-run_command net11
-run_command native --no-build
 run_command databases mongodb --no-build
 run_command servers features ${ci_servers[*]:?} --no-build
 JOBS
 
-# These tests depend on real timers of other programs, so they run alone.
-measure clients run_command clients --no-build
+# This also lints, type-checks and packs the clients. The examples depend on real timers of other programs, so they run alone.
+measure clients run_command clients --no-build -- -k test_the_examples

@@ -7,6 +7,9 @@
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
 #       outages     every case of the outage oracle, every pair of outage conditions, and 20 planned failovers
 #       mysql       the fences on MySQL. CI runs them on MariaDB
+#       net11       the framework integrations on .NET 11
+#       native      the tool as a native executable
+#       clients     all tests of the Python and TypeScript clients. CI runs their linters and examples
 #       models      the models of the protocols
 #       alerts      the alerts of the chart in Prometheus
 #       kubernetes  the chart on an API server, and its replicated Redis

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci least outages mysql models alerts kubernetes pods wine)
+full_stages=(ci least outages mysql net11 native clients models alerts kubernetes pods wine)
 
 ci_servers=(conda:redis=8 conda:valkey=9)
 
@@ -12,7 +12,7 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) mongodb servers native clients scripts demo sdk-only net11 lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) mongodb servers clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
