@@ -1,17 +1,15 @@
 # shellcheck shell=bash
 # tests/run.sh ci [TARGET]...
 #
-# Runs what CI runs. A skipped test is a failure, except in the "servers" and "sdk-only" commands.
+# Runs what CI runs. A skipped test is a failure, except in the "sdk-only" command.
 # To run only some targets, specify them: tests/run.sh ci Tests:least
 #
 #   Tier=Unit                    the "sdk-only" command
 #   Tier=Redis                   the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
 #   Tier=System, Tier=Campaign   a target for each project that has such tests
-#   Category=Databases           the "databases" command, on MongoDB
 #
-# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the newest Redis and Valkey, the examples of the
-# clients, the demo and the linters.
-# "tests/run.sh full" adds the remaining suites, including the categories Alerts and Kubernetes.
+# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the examples of the clients, the demo and the linters.
+# "tests/run.sh full" adds the remaining suites, including the categories Databases, Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE
@@ -44,12 +42,6 @@ suite=ci stop_compiler
 
 # It uses both cores, as a user's "dotnet test" does.
 measure sdk-only run_command sdk-only --no-build
-
-tune_for_short_programs
-suite=ci run_queue 2 <<JOBS || stop "A command did not run to completion."
-run_command databases mongodb --no-build
-run_command servers features ${ci_servers[*]:?} --no-build
-JOBS
 
 # This also lints, type-checks and packs the clients. The examples depend on real timers of other programs, so they run alone.
 measure clients run_command clients --no-build -- -k test_the_examples

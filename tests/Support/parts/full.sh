@@ -6,7 +6,8 @@
 # STAGE ci          "tests/run.sh ci"
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
 #       outages     every case of the outage oracle, every pair of outage conditions, and 20 planned failovers
-#       mysql       the fences on MySQL. CI runs them on MariaDB
+#       databases   the fences on MongoDB and MySQL. CI runs them on PostgreSQL and MariaDB
+#       servers     each feature on the newest Redis and Valkey
 #       net11       the framework integrations on .NET 11
 #       native      the tool as a native executable
 #       clients     all tests of the Python and TypeScript clients. CI runs their linters and examples
@@ -37,7 +38,7 @@ run_stage() {
       run_command only "${least_targets[@]}"
       ;;
     outages) OUTAGE_CASES=all PLANNED_FAILOVERS=20 run_command only Outage.Tests ;;
-    mysql) run_command databases mysql ;;
+    servers) run_command servers features "${newest_servers[@]:?}" ;;
     kubernetes) run_command kubernetes cluster replication ;;
     pods) run_command pods chart ;;
     *) run_command "$1" ;;

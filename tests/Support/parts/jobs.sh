@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The jobs that suite.sh, only.sh and ci.sh queue. Each runs in a process of its own.
+# The jobs that suite.sh and only.sh queue. Each runs in a process of its own.
 
 # How many targets run at a time, besides the patient ones.
 # shellcheck disable=SC2034 # suite.sh and only.sh read it.

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci least outages mysql net11 native clients models alerts kubernetes pods wine)
+full_stages=(ci least outages databases servers net11 native clients models alerts kubernetes pods wine)
 
-ci_servers=(conda:redis=8 conda:valkey=9)
+newest_servers=(conda:redis=8 conda:valkey=9)
 
 # The programs of which the command pods makes its base images, if it cannot pull them.
 stand_ins='busybox curl redis-server postgresql nginx system-python'
@@ -12,7 +12,7 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) mongodb servers clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
@@ -24,7 +24,7 @@ needs_of() {
     databases) needs_of mongodb && needs_of mysql ;;
     mongodb | mysql) echo dotnet redis-server postgresql "$1" ;;
     sqlserver) echo dotnet redis-server postgresql ;;
-    servers) echo dotnet "${ci_servers[@]}" ;;
+    servers) echo dotnet "${newest_servers[@]}" ;;
     conda:?*=?*) echo dotnet "$1" ;;
     docker:?*) echo dotnet docker ;;
     native) echo dotnet redis-server script jq c-compiler ;;

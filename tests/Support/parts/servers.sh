@@ -13,7 +13,7 @@
 # --profile chooses standalone, cluster, or the rules of a managed service (RedisLocking.TestSupport/Vendors/VendorProfile.cs). The default is
 # standalone and cluster. Options after "--" are passed to xunit, as in: -- -method '*Semaphore*'
 #
-# A test that needs a newer server is skipped, even in CI.
+# A test that needs a newer server is skipped, even in the full run.
 
 # shellcheck disable=SC2034 # results.sh reads it.
 skips_fail=false
