@@ -4,7 +4,7 @@
 # tests/run.sh only TARGET...        specific projects, classes or commands
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
-# tests/run.sh ci [TARGET]...        what CI runs: every tier, and the commands that most changes affect
+# tests/run.sh ci [TARGET]...        what CI runs: every tier without the [Extended] tests, and the commands that most changes affect
 # tests/run.sh full [STAGE]...       what CI runs, and all other commands below except coverage, faults and simulate
 # tests/run.sh coverage [TARGET]...  the line coverage of each part, and an HTML report
 # tests/run.sh list                  each target, its duration, and its missing programs

@@ -9,6 +9,8 @@ public sealed partial class TierTests
     private static IEnumerable<(string Path, string Text)> Sources =>
         RepositoryFiles.Find("tests", "*.cs").Select(path => (path, RepositoryFiles.Read(path).ReplaceLineEndings("\n")));
 
+    private static string[] FullStages => ReadScript("needs").Split("full_stages=(")[1].Split(')')[0].Split(' ');
+
     [Fact]
     public void CI_runs_every_tier()
     {
@@ -24,20 +26,29 @@ public sealed partial class TierTests
         // The sdk-only command uses Garnet, so the Redis tier must also run on Redis.
         ReadScript("jobs").ShouldContain($"--filter 'Tier=Redis&{excludingFilter.Replace("&amp;", "&", StringComparison.Ordinal)}' ;;");
         tiers.ShouldContain("long_targets=(dotnet-test ");
-        tiers.ShouldContain($"ci/*) printf '%s\\n' {includingArguments} ;;");
+        tiers.ShouldContain($"ci/*) printf '%s\\n' {includingArguments} -trait- Suite=Extended ;;");
         ReadScript("ci").ShouldContain("\nrun_command suite ci\n");
         RepositoryFiles.Read(".ci/run").ShouldContain("exec tests/run.sh ci");
+    }
+
+    [Fact]
+    public void Full_run_includes_the_extended_tests_that_CI_excludes()
+    {
+        var (name, value) = new ExtendedAttribute().GetTraits().ShouldHaveSingleItem();
+
+        ReadScript("tiers").ShouldContain($"extended/*) printf '%s\\n' -trait {name}={value} ;;", Case.Sensitive);
+        ReadScript("full").ShouldContain("extended) run_command suite extended ;;", Case.Sensitive);
+        FullStages.ShouldContain("extended");
     }
 
     [Fact]
     public void Full_run_includes_the_command_of_every_category()
     {
         var categories = Sources.SelectMany(source => Category().Matches(source.Text)).Select(match => match.Groups["name"].Value).ToHashSet();
-        var fullStages = ReadScript("needs").Split("full_stages=(")[1].Split(')')[0].Split(' ');
 
         categories.ShouldNotBeEmpty();
-        fullStages.ShouldContain("ci");
-        foreach (var command in categories.Select(category => category.ToLowerInvariant()).Except(fullStages))
+        FullStages.ShouldContain("ci");
+        foreach (var command in categories.Select(category => category.ToLowerInvariant()).Except(FullStages))
             ReadScript("ci").ShouldContain($"\nrun_command {command} ", Case.Sensitive);
     }
 

@@ -6,10 +6,10 @@
 #
 #   Tier=Unit                    the "sdk-only" command
 #   Tier=Redis                   the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
-#   Tier=System, Tier=Campaign   a target for each project that has such tests
+#   Tier=System, Tier=Campaign   a target for each project that has such tests, without those that are [Extended]
 #
 # It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the examples of the clients, the demo and the linters.
-# "tests/run.sh full" adds the remaining suites, including the categories Databases, Alerts and Kubernetes.
+# "tests/run.sh full" adds the remaining suites, including the [Extended] tests and the categories Databases, Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE

@@ -8,7 +8,7 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short fault and volume campaigns, and the models' ;;
-    ci) echo '50 min|the build, every tier, lint, the examples of the clients, demo and sdk-only' ;;
+    ci) echo '50 min|the build, every tier without the extended tests, lint, the examples of the clients, demo and sdk-only' ;;
     full) echo '2 h|ci, and the suites that a change rarely affects; "tests/run.sh full --help" lists them' ;;
     demo) echo '2 min|the demo as a user runs it, including its first Debug build' ;;
     sdk-only) echo '5 min|the demo and "dotnet test" in a sandbox that has only the SDK' ;;
@@ -70,8 +70,9 @@ for target in system campaign ci full demo sdk-only net11 wine databases servers
   print_target $target
 done
 
-printf '\nTargets of system, campaign and ci. The duration of a project includes all of its tiers:\n'
-for target in $(targets_of ci); do
-  print_target "$target" "$(for suite in system campaign ci; do belongs_to $suite "$target" && echo $suite; done | xargs)"
+printf '\nTargets of system, campaign, ci and "full extended". The duration of a project includes all of its tiers:\n'
+for target in $(all_targets); do
+  suites=$(for suite in system campaign ci extended; do belongs_to $suite "$target" && echo $suite; done | xargs)
+  [ -z "$suites" ] || print_target "$target" "$suites"
 done
 printf '\n"tests/run.sh install [TARGET]..." installs the missing programs.\n'

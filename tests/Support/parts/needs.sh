@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci least outages databases servers net11 native clients models alerts kubernetes pods wine)
+full_stages=(ci extended least outages databases servers net11 native clients models alerts kubernetes pods wine)
 
 newest_servers=(conda:redis=8 conda:valkey=9)
 
@@ -14,7 +14,7 @@ needs_of() {
   case $1 in
     ci) for target in $(targets_of ci) clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
-    system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
+    system | campaign | extended) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
     models) echo spin gcc ;;
     lint) echo git shellcheck actionlint node npm eslint ;;

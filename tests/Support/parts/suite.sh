@@ -12,6 +12,8 @@ patient_targets=(Analyzers.Tests)
 # Builds the engine's projects, and then the rest of the solution while their tests run.
 run_solution() {
   local target patient=() queue=()
+  # A previous suite of the full run has left its status, and the jobs would not wait for this build.
+  rm -f "${results:?}/build.status"
   printf '\n== Building the engine\n'
   measure "the build of the engine" build_targets "${engine_targets[@]:?}" || { stop_compiler; exit "${stopped:?}"; }
 

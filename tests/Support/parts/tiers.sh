@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Which targets the suites system, campaign and ci have, and which tests a target runs in each.
+# Which targets the suites system, campaign, ci and extended have, and which tests a target runs in each.
 #
 # A target is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis.
 
@@ -42,6 +42,14 @@ has_cpu_intensive_tests() {
   grep -rqE --include='*.cs' --exclude-dir={bin,obj} '^\s*\[.*\bCpuIntensive\b' "$(project_folder "$1")"
 }
 
+has_extended_tests() {
+  grep -rqE --include='*.cs' --exclude-dir={bin,obj} '^\s*\[(.*[,:] )?Extended[],]' "$(project_folder "$1")"
+}
+
+has_only_extended_tests() {
+  grep -rqxF --include='*.cs' --exclude-dir={bin,obj} '[assembly: Extended]' "$(project_folder "$1")"
+}
+
 # belongs_to SUITE TARGET
 belongs_to() {
   case $1/$2 in
@@ -49,7 +57,8 @@ belongs_to() {
     */dotnet-test | */*:* | */models) false ;;
     system/*) has_tier "$2" System ;;
     campaign/*) has_tier "$2" Campaign ;;
-    ci/*) has_tier "$2" System || has_tier "$2" Campaign ;;
+    ci/*) { has_tier "$2" System || has_tier "$2" Campaign; } && ! has_only_extended_tests "$2" ;;
+    extended/*) has_extended_tests "$2" ;;
   esac
 }
 
@@ -74,7 +83,8 @@ filter_of() {
     only/*:quick) printf '%s\n' -trait- Tier=System -trait- Tier=Campaign ;;
     only/*) if is_class_target "$2"; then get_class_filter "$2"; fi ;;
     # The target dotnet-test and the command sdk-only run the other tiers.
-    ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
+    ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign -trait- Suite=Extended ;;
+    extended/*) printf '%s\n' -trait Suite=Extended ;;
   esac
 }
 
