@@ -33,6 +33,7 @@ public sealed partial class ExampleTests : IDisposable
     public Task Example_output_matches_the_page(string page) => AssertOutputMatchesAsync(page, usesPowerShell: false);
 
     [Theory]
+    [Extended]
     [InlineData("README.md")]
     [InlineData("docs/getting-started.md")]
     public Task Example_output_in_PowerShell_matches_the_page(string page) => AssertOutputMatchesAsync(page, usesPowerShell: true);

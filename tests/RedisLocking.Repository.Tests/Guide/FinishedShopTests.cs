@@ -8,7 +8,7 @@ namespace RedisLocking.Repository.Tests.Guide;
 /// <summary>Installs the packages as the documentation describes, and verifies that the resulting projects can be tested, committed and cloned.</summary>
 /// <remarks>Third-party packages come from the local cache, so the whole solution must be restored first.</remarks>
 [Collection(nameof(SharedClone))]
-[Tier.System]
+[Tier.System, Extended]
 public sealed partial class FinishedShopTests(PackedClone clone)
 {
     private static readonly string GettingStarted = RepositoryFiles.Read("docs/getting-started.md").ReplaceLineEndings("\n");

@@ -10,7 +10,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 /// </summary>
 /// <remarks>
 /// The packages contain the assemblies that were built with these tests. With <c>PACK_FRESH_CLONE=1</c>, the command builds a fresh clone instead,
-/// which takes minutes. <c>tests/run.sh</c> sets that variable.
+/// which takes minutes. <c>tests/run.sh</c> sets that variable, except in its <c>ci</c> command.
 /// </remarks>
 public sealed class PackedClone : IAsyncLifetime
 {

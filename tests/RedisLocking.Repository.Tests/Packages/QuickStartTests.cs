@@ -20,14 +20,17 @@ public sealed class QuickStartTests(PackedClone clone)
         AssertQuickStartWorksAsync("Shop", pinnedClientVersion: null, expectedClientVersion: MinClientVersion);
 
     [Fact]
+    [Extended]
     public Task Quick_start_works_with_the_latest_Redis_client() =>
         AssertQuickStartWorksAsync("ShopOnNewest", pinnedClientVersion: LatestClientVersion, expectedClientVersion: LatestClientVersion);
 
     [Fact]
+    [Extended]
     public Task Quick_start_works_with_the_minimum_supported_Redis_client() =>
         AssertQuickStartWorksAsync("ShopOnOldest", pinnedClientVersion: MinClientVersion, expectedClientVersion: MinClientVersion);
 
     [Fact]
+    [Extended]
     public async Task MediatR_version_of_the_quick_start_accepts_one_of_ten_concurrent_requests()
     {
         const string addCommand = "dotnet add package RedisLocking.MediatR";

@@ -4,7 +4,7 @@
 # Runs what CI runs, and the suites that a change rarely affects. The nightly workflows run all stages, and a release requires all except pods.
 #
 # STAGE ci          "tests/run.sh ci"
-#       extended    the tests with the attribute [Extended]
+#       extended    the tests with the attribute [Extended], and all package tests on a fresh clone
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
 #       outages     every case of the outage oracle, every pair of outage conditions, and 20 planned failovers
 #       databases   the fences on MongoDB and MySQL. CI runs them on PostgreSQL and MariaDB

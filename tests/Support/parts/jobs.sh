@@ -40,8 +40,8 @@ prepare_test_environment() {
   # The ETag tests find nginx on the PATH. Its bin folder has only a wrapper, and unrelated programs.
   PATH=$(dirname "$(conda_bin nginx)")/sbin:$PATH
 
-  # The package tests build a fresh clone, as a user does.
-  export PACK_FRESH_CLONE=1
+  # The package tests build a fresh clone, as a user does. In CI, they pack the build of the suite instead of compiling it again.
+  [ "${suite:-}" = ci ] || export PACK_FRESH_CLONE=1
 
   # It would add tests on a server that this script has not started.
   unset SQLSERVER_CONNECTION_STRING

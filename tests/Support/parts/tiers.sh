@@ -84,6 +84,8 @@ filter_of() {
     only/*) if is_class_target "$2"; then get_class_filter "$2"; fi ;;
     # The target dotnet-test and the command sdk-only run the other tiers.
     ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign -trait- Suite=Extended ;;
+    # The whole tier runs, so that every package test also runs on a fresh clone.
+    extended/Repository.Tests) printf '%s\n' -trait Tier=System ;;
     extended/*) printf '%s\n' -trait Suite=Extended ;;
   esac
 }
