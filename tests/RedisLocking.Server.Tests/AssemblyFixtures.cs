@@ -1,3 +1,4 @@
 using RedisLocking.TestSupport;
 
 [assembly: AssemblyFixture(typeof(RedisServerFixture))]
+[assembly: Extended]

@@ -1,3 +1,4 @@
 using RedisLocking.Chart.Tests.Tools;
 
 [assembly: AssemblyFixture(typeof(ChartTools))]
+[assembly: Extended]

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
+[Extended]
 public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]

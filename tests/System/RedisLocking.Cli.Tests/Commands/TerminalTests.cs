@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>Tests the output on a terminal, which is simulated by <c>script</c> from util-linux.</summary>
+[Extended]
 public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Docs;
 
 /// <summary>Runs the alert command of docs/operations/monitoring.md on healthy and broken jobs.</summary>
+[Extended]
 public sealed class JobAlertTests : IAsyncLifetime
 {
     private readonly DateTimeOffset _lastNight = GetCurrentMinute().AddHours(-6);

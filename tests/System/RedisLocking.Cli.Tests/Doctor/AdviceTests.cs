@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Doctor;
 
 /// <summary>Tests that running the commands that <c>doctor</c> recommends, exactly as printed, grants all required permissions.</summary>
+[Extended]
 public sealed partial class AdviceTests
 {
     private const string Login = ",user=app,password=secret";

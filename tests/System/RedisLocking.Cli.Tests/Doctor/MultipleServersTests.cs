@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
+[Extended]
 public sealed class MultipleServersTests
 {
     [Fact]

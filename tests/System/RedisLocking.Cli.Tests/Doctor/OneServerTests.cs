@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
+[Extended]
 public sealed class OneServerTests
 {
     [Fact]

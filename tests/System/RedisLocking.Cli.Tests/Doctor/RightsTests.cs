@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Doctor;
 
+[Extended]
 public sealed class RightsTests
 {
     private static readonly string[] DocumentedFeatures =

@@ -165,6 +165,7 @@ public sealed class CronOverRedisTests(RedisServerFixture redis) : CronContract,
     private protected override Redislock Start(params IEnumerable<string> arguments) => Redislock.Start(redis.Server, arguments);
 }
 
+[Extended]
 public sealed class CronOverServiceTests(LockServerFixture service) : CronContract, IClassFixture<LockServerFixture>
 {
     private protected override Redislock Start(params IEnumerable<string> arguments) => service.Server.Start(arguments);

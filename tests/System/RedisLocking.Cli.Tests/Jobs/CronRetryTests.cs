@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Jobs;
 
 /// <summary>Tests <c>run --cron</c> six hours after its occurrence.</summary>
+[Extended]
 public sealed class CronRetryTests
 {
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60).AddHours(-6);

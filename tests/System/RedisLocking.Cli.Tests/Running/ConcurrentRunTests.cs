@@ -5,6 +5,7 @@ namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>Tests many hosts that start the same command simultaneously, as cron does.</summary>
 [Collection(nameof(LoadTestGroup))]
+[Extended]
 public sealed class ConcurrentRunTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // Each run starts a .NET runtime, so a hundred of them would occupy the machine for a minute.

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>Tests the <c>elect</c> command, which runs a command only on the leader.</summary>
+[Extended]
 public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // Prints the election and the fencing token, and exits with 4 after the test writes a line.

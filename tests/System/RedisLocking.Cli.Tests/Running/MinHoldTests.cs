@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
+[Extended]
 public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture service) : IClassFixture<RedisServerFixture>, IClassFixture<LockServerFixture>
 {
     [Theory]

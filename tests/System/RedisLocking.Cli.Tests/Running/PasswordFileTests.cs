@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Running;
 
+[Extended]
 public sealed class PasswordFileTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>Tests Redis outages while redislock waits for a lock.</summary>
+[Extended]
 public sealed class WaitTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using static RedisLocking.Cli.Tests.Driving.ScriptedService;
 namespace RedisLocking.Cli.Tests.Service;
 
 /// <summary>Tests how redislock retries requests to the lock service.</summary>
+[Extended]
 public sealed class RetryTests
 {
     private static readonly LockRequest InfiniteWaitRequest = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Service;
 
 /// <summary>Tests that the lock service and <c>--redis</c> share the same locks.</summary>
+[Extended]
 public sealed class ServiceOnRedisTests
 {
     [Fact]

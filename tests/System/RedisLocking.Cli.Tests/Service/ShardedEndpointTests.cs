@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Service;
 
 /// <summary>Tests the tool and the lock service with a sharded endpoint that appears as a single server.</summary>
+[Extended]
 public sealed class ShardedEndpointTests
 {
     [Fact]
