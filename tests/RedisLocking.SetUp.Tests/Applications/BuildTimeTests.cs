@@ -1,7 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Tests build-time OpenAPI generation, which starts the application although Redis might not be configured.</summary>
-[Tier.System]
+[Tier.System, Extended]
 public sealed class BuildTimeTests
 {
     private const string Endpoints = """app.MapPost("/", () => { }); app.MapPost("/users", [Idempotent, Locked("a")] () => { });""";

@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-[Tier.System]
+[Tier.System, Extended]
 public sealed class FastEndpointsAdviceTests
 {
     private const int UnknownTypeEventId = 20;

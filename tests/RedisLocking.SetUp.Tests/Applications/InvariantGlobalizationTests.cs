@@ -1,7 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Tests the warning for templates that produce other names without ICU.</summary>
-[Tier.System]
+[Tier.System, Extended]
 public sealed class InvariantGlobalizationTests
 {
     private const string Warning = "warn: RedisLocking.SetUp[2]";

@@ -1,7 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Verifies that startup warns if the application can open separate database connections, whose writes aren't fenced.</summary>
-[Tier.System]
+[Tier.System, Extended]
 public sealed class OtherConnectionTests
 {
     [Theory]

@@ -1,7 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Tests attributes in frameworks that have no adapter.</summary>
-[Tier.System]
+[Tier.System, Extended]
 public sealed class OtherFrameworkTests
 {
     private const string FastEndpointsRemedy =

@@ -6,7 +6,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 /// <summary>
 /// Verifies that the analyzer and the startup error suggest the same placeholder, and that an application with that placeholder acquires the right lock.
 /// </summary>
-[Tier.System]
+[Tier.System, Extended]
 public sealed partial class PlaceholderAdviceTests
 {
     // Each value that a test intends to lock is " Ada ". The handler calls an endpoint that returns 409 only while the lock "a:ada" is held.

@@ -30,13 +30,13 @@ public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : 
 [Tier.Campaign]
 public sealed class PostgreSqlCrashTests(PostgreSqlSite site) : CrashMatrix<PostgreSqlSite>(site);
 
-[Tier.Campaign]
+[Tier.Campaign, Extended]
 public sealed class ControllerAndMediatRCrashTests(PostgreSqlSite site) : CrashMatrix<PostgreSqlSite>(site, "/mediated/users");
 
 [Tier.Campaign]
 public sealed class MySqlCrashTests(MySqlSite site) : CrashMatrix<MySqlSite>(site);
 
-[Tier.Campaign]
+[Tier.Campaign, Extended]
 public sealed class SqliteCrashTests(SqliteSite site) : CrashMatrix<SqliteSite>(site);
 
 [Trait("Category", "Databases")]

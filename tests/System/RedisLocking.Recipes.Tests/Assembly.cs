@@ -1,4 +1,5 @@
 using RedisLocking;
 
 [assembly: AssemblyFixture(typeof(RedisServerFixture))]
+[assembly: Extended]
 [assembly: ReadsLockAttributes(AttributePlaces.Messages)]

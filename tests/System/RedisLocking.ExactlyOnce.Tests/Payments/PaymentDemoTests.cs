@@ -11,6 +11,7 @@ public sealed class PaymentDemoTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Extended]
     public async Task Demo_prints_the_documented_output_on_a_new_and_an_existing_SQLite_file()
     {
         await VerifyOutputAsync(redis: "", postgres: "");

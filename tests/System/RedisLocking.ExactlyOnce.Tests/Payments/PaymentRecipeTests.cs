@@ -13,6 +13,7 @@ public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<Payment
     public static MatrixTheoryData<StopPoint, PaymentFault> EveryFaultAtEveryStep => new(Enum.GetValues<StopPoint>(), Enum.GetValues<PaymentFault>());
 
     [Theory]
+    [Extended]
     [MemberData(nameof(EveryFaultAtEveryStep))]
     public async Task Recipe_charges_once_when_the_client_retries_after_a_fault(StopPoint point, PaymentFault fault)
     {
@@ -23,6 +24,12 @@ public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<Payment
 
         await trial.VerifyPaidOnceAsync();
     }
+
+    // CI runs this sample of the matrix. A fault after the charge is the one that makes a naive handler charge again.
+    [Theory]
+    [InlineData(PaymentFault.Killed), InlineData(PaymentFault.Paused), InlineData(PaymentFault.LockDeletedAndRetried)]
+    public Task Recipe_charges_once_when_the_client_retries_after_a_fault_that_follows_the_charge(PaymentFault fault) =>
+        Recipe_charges_once_when_the_client_retries_after_a_fault(StopPoint.AfterCharge, fault);
 
     [Fact]
     public async Task Recipe_charges_once_when_the_provider_response_is_lost()
@@ -48,6 +55,7 @@ public sealed class PaymentRecipeTests(PaymentSite site) : IClassFixture<Payment
 
     // A lost lease doesn't cancel an endpoint, so LockDeleted affects only the MediatR request.
     [Theory]
+    [Extended]
     [InlineData(NaiveEndpoint, PaymentFault.Killed), InlineData(NaiveMediated, PaymentFault.Killed)]
     [InlineData(NaiveEndpoint, PaymentFault.Paused), InlineData(NaiveMediated, PaymentFault.Paused)]
     [InlineData(NaiveMediated, PaymentFault.LockDeleted)]

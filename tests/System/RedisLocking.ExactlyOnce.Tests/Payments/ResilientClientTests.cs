@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ExactlyOnce.Tests.Payments;
 
 /// <summary>Pays through the standard handlers of Microsoft.Extensions.Http.Resilience, with their default options and real timers.</summary>
+[Extended]
 public sealed class ResilientClientTests : IAsyncLifetime
 {
     private const string Retrying = "retrying";

@@ -4,6 +4,7 @@ namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Tests the document editor in browsers that connect to two instances.</summary>
 [Collection(nameof(RealHeartbeats))]
+[Extended]
 public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorSite>
 {
     [Fact]

@@ -8,6 +8,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     private const string PathWithoutRedis = "/nonexistent";
 
     [Fact]
+    [Extended]
     public async Task Sample_registers_each_user_once_with_a_private_Redis()
     {
         var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users", "3", "--requests", "40", "--servers", "3"]);
@@ -23,6 +24,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Extended]
     public async Task Sample_registers_each_user_once_with_Garnet_when_Redis_is_not_installed()
     {
         var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users=2", "--requests=40"], pathVariable: PathWithoutRedis);
@@ -48,6 +50,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Extended]
     public async Task Sample_prints_the_server_and_a_result_table()
     {
         var (exitCode, output, _) = await MainJob.RunAsync(["--users", "1", "--requests", "10"], pathVariable: PathWithoutRedis);

@@ -26,8 +26,14 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
-    [Theory]
+    // CI runs only this case, which combines both failures.
+    [Fact]
     [Tier.Campaign]
+    public Task Every_name_is_registered_once_although_an_instance_is_killed_and_Redis_restarts() =>
+        Every_name_is_registered_once_despite_a_failure_halfway(serverIsKilled: true, redisIsRestarted: true);
+
+    [Theory]
+    [Tier.Campaign, Extended]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]

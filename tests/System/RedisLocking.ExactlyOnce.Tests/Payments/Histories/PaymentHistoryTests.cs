@@ -44,6 +44,7 @@ public sealed class PaymentHistoryTests(ITestOutputHelper output)
         ShouldViolateAsync(Rule.OnePaymentPerOrder, FlawedRoutes.MapWebhookThatLocksTheEvent, hasFaults: false);
 
     [Fact]
+    [Extended]
     public Task Webhook_without_the_fence_records_a_payment_twice_after_a_pause() =>
         ShouldViolateAsync(Rule.OnePaymentPerOrder, FlawedRoutes.MapWebhookWithoutFence, hasFaults: true);
 
