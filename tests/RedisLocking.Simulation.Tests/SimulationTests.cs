@@ -7,13 +7,12 @@ namespace RedisLocking.Simulation.Tests;
 public sealed class SimulationTests
 {
     [Fact]
-    [Tier.System]
-    public async Task Every_seed_satisfies_the_invariants()
-    {
-        var output = await GetOutputAsync("play", "1", "10000", "40");
+    [Tier.System, Extended]
+    public Task Every_seed_satisfies_the_invariants() => AssertFirstSeedsPassAsync(count: 10_000);
 
-        output.Trim().ShouldBe("10000 passed, 0 failed", output);
-    }
+    [Fact]
+    [Tier.System]
+    public Task Sample_of_seeds_satisfies_the_invariants() => AssertFirstSeedsPassAsync(count: 2_000);
 
     [Theory]
     [Tier.System, CpuIntensive]
@@ -66,6 +65,13 @@ public sealed class SimulationTests
 
     [Fact]
     public void Coordinator_assertions_are_enabled_in_tests() => (AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn).ShouldBeTrue();
+
+    private static async Task AssertFirstSeedsPassAsync(int count)
+    {
+        var output = await GetOutputAsync("play", "1", $"{count}", "40");
+
+        output.Trim().ShouldBe($"{count} passed, 0 failed", output);
+    }
 
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {

@@ -96,8 +96,12 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : defaultValue;
 }
 
-[Tier.Unit]
+[Tier.Unit, Extended]
 public sealed class SqliteOracleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, defaultHandlers: 1_000);
+
+/// <summary>Runs the first seeds of <see cref="SqliteOracleTests"/> in CI.</summary>
+[Tier.Unit]
+public sealed class SqliteOracleSampleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, defaultHandlers: 100);
 
 [Tier.System]
 public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, defaultHandlers: 50);

@@ -59,8 +59,12 @@ public abstract class BatchTests(Databases databases, Provider provider, int def
     }
 }
 
-[Tier.Unit]
+[Tier.Unit, Extended]
 public sealed class SqliteBatchTests(Databases databases) : BatchTests(databases, Provider.Sqlite, defaultBatches: 200);
+
+/// <summary>Runs the first seeds of <see cref="SqliteBatchTests"/> in CI.</summary>
+[Tier.Unit]
+public sealed class SqliteBatchSampleTests(Databases databases) : BatchTests(databases, Provider.Sqlite, defaultBatches: 50);
 
 [Tier.System]
 public sealed class PostgreSqlBatchTests(Databases databases) : BatchTests(databases, Provider.PostgreSql, defaultBatches: 50);
