@@ -23,6 +23,7 @@ public abstract class GrowthTests(Databases databases, Provider provider)
     public static MatrixTheoryData<Flow, bool, bool> Cases => new(Enum.GetValues<Flow>(), [false, true], [false, true]);
 
     [Theory]
+    [Extended]
     [MemberData(nameof(Cases))]
     public async Task Fenced_save_of_ten_times_the_rows_allocates_at_most_twelve_times_as_much(Flow flow, bool hasConcurrencyToken, bool inserts)
     {

@@ -52,6 +52,7 @@ public abstract partial class MarketTests
     }
 
     [Theory]
+    [Extended]
     [InlineData(true, 899)]
     [InlineData(false, 1199)]
     public async Task Nested_guards_need_at_most_twice_the_queries_of_an_unfenced_handler(bool eachSaves, int maxQueries)
