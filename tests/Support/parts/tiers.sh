@@ -8,8 +8,8 @@ engine_targets=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least C
 engine_targets+=(Vendors.Tests Vendors.Tests:least)
 
 # The long ones first, so that none of them is left alone at the end.
-long_targets=(dotnet-test models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
-long_targets+=(ExactlyOnce.Tests Chart.Tests)
+long_targets=(dotnet-test models Repository.Tests EntityFrameworkCore.Tests Outage.Tests Cli.Tests Samples.Tests Server.Tests)
+long_targets+=(ExactlyOnce.Tests SetUp.Tests Chart.Tests)
 
 is_among() {
   local other
