@@ -1,4 +1,3 @@
-using RedisLocking.Core.Locks;
 using RedisLocking.Diagnostics;
 using RedisLocking.Scripting;
 
