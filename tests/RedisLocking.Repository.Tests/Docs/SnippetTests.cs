@@ -12,6 +12,7 @@ public sealed class SnippetTests
     {
         var regions = RepositoryFiles.Find("tests/RedisLocking.Repository.Tests/Snippets", "*.cs")
             .Concat(RepositoryFiles.Find("tests/System/RedisLocking.Recipes.Tests", "*.cs"))
+            .Concat(RepositoryFiles.Find("tests/RedisLocking.EntityFrameworkCore.Tests/Snippets", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Testing.Tests/Snippets", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.SetUp.Tests/Pipelines", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.MediatR.Tests/Containers", "*.cs"))
