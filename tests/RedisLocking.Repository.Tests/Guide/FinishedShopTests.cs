@@ -51,6 +51,8 @@ public sealed partial class FinishedShopTests(PackedClone clone)
         await clone.RunAsync(Path.Combine(folder, "Checkout"), $"env NUGET_PACKAGES='{cache}' dotnet build");
 
         Directory.Exists(Path.Combine(cache, "redislocking", PackedClone.Version)).ShouldBeTrue();
+        var assets = await File.ReadAllTextAsync(Path.Combine(folder, "Checkout", "obj", "project.assets.json"));
+        assets.ShouldContain($"\"StackExchange.Redis/{QuickStart.LatestClientVersion}\"");
     }
 
     [Fact]

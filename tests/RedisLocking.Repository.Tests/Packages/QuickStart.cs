@@ -14,6 +14,8 @@ internal static class QuickStart
 
     public static string CurrentVersion { get; } = ProjectFile.Read("Directory.Build.props").GetProperty("VersionPrefix")!;
 
+    public static string LatestClientVersion { get; } = ProjectFile.Read("Directory.Packages.props").GetProperty("StackExchangeRedisVersion")!;
+
     /// <summary>Gets the README's complete <c>Program.cs</c>.</summary>
     public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
@@ -25,6 +27,7 @@ internal static class QuickStart
             .First(block => block.Contains(FeedCommand, StringComparison.Ordinal))
             .Replace($"--version {CurrentVersion}", $"--version {PackedClone.Version}", StringComparison.Ordinal)
             .Replace("'10.*'", $"'{GetPinnedVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
+            .Replace("'3.*'", $"'{LatestClientVersion}-*'", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns the page's commands that add packages, for the project in the current folder.</summary>

@@ -10,24 +10,27 @@ namespace RedisLocking.Repository.Tests.Packages;
 [Tier.System]
 public sealed class QuickStartTests(PackedClone clone)
 {
-    private static readonly ProjectFile Versions = ProjectFile.Read("Directory.Packages.props");
+    private const string ClientCommand = "dotnet add package StackExchange.Redis";
 
-    private static readonly string MinClientVersion = Versions.GetProperty("LeastStackExchangeRedisVersion")!;
-    private static readonly string LatestClientVersion = Versions.GetProperty("StackExchangeRedisVersion")!;
+    private static readonly string MinClientVersion = ProjectFile.Read("Directory.Packages.props").GetProperty("LeastStackExchangeRedisVersion")!;
+
+    private static IEnumerable<string> ReadmeCommands => QuickStart.GetAddPackageCommands(QuickStart.Readme);
+
+    private static IEnumerable<string> CommandsWithoutClient => ReadmeCommands.Where(command => !command.StartsWith(ClientCommand, StringComparison.Ordinal));
 
     [Fact]
     public Task Quick_start_accepts_one_of_ten_concurrent_requests_in_a_new_application() =>
-        AssertQuickStartWorksAsync("Shop", pinnedClientVersion: null, expectedClientVersion: MinClientVersion);
+        AssertQuickStartWorksAsync("Shop", ReadmeCommands, QuickStart.LatestClientVersion);
 
     [Fact]
     [Extended]
-    public Task Quick_start_works_with_the_latest_Redis_client() =>
-        AssertQuickStartWorksAsync("ShopOnNewest", pinnedClientVersion: LatestClientVersion, expectedClientVersion: LatestClientVersion);
+    public Task Quick_start_works_if_the_project_names_no_Redis_client() =>
+        AssertQuickStartWorksAsync("ShopWithoutClient", CommandsWithoutClient, MinClientVersion);
 
     [Fact]
     [Extended]
     public Task Quick_start_works_with_the_minimum_supported_Redis_client() =>
-        AssertQuickStartWorksAsync("ShopOnOldest", pinnedClientVersion: MinClientVersion, expectedClientVersion: MinClientVersion);
+        AssertQuickStartWorksAsync("ShopOnOldest", CommandsWithoutClient.Prepend($"{ClientCommand} --version {MinClientVersion}"), MinClientVersion);
 
     [Fact]
     [Extended]
@@ -36,17 +39,16 @@ public sealed class QuickStartTests(PackedClone clone)
         const string addCommand = "dotnet add package RedisLocking.MediatR";
         var page = RepositoryFiles.Read("docs/web/mediatr.md");
         page.ShouldContain($"`{addCommand}`");
-        var folder = await InstallAsync("ShopWithMediatR", pinnedClientVersion: null);
-        await clone.RunAsync(folder, addCommand);
+        var folder = await InstallAsync("ShopWithMediatR", ReadmeCommands.Append(addCommand));
 
         var assembly = await BuildAsync(folder, Walkthrough.Parse(page).Programs.ShouldHaveSingleItem());
 
         await AssertRegistersOnceAsync(assembly);
     }
 
-    private async Task AssertQuickStartWorksAsync(string name, string? pinnedClientVersion, string expectedClientVersion)
+    private async Task AssertQuickStartWorksAsync(string name, IEnumerable<string> addCommands, string expectedClientVersion)
     {
-        var folder = await InstallAsync(name, pinnedClientVersion);
+        var folder = await InstallAsync(name, addCommands);
         var assembly = await BuildAsync(folder, QuickStart.Program);
         var dependencies = await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"));
         dependencies.ShouldContain($"\"StackExchange.Redis/{expectedClientVersion}\"");
@@ -75,22 +77,14 @@ public sealed class QuickStartTests(PackedClone clone)
         (await first.RegisterAsync("dee@example.com")).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
-    /// <summary>Creates a project with the README's packages.</summary>
+    /// <summary>Creates a project, and runs the commands that add its packages.</summary>
     /// <returns>The project's folder.</returns>
-    private async Task<string> InstallAsync(string name, string? pinnedClientVersion)
+    private async Task<string> InstallAsync(string name, IEnumerable<string> addCommands)
     {
         var folder = clone.CreateEmptyFolder(name);
         await clone.RunAsync(folder, "dotnet new web --no-restore");
-        if (pinnedClientVersion is not null)
-        {
-            var project = Path.Combine(folder, $"{name}.csproj");
-            var reference = $"""  <ItemGroup><PackageReference Include="StackExchange.Redis" Version="{pinnedClientVersion}" /></ItemGroup>""";
-            var projectXml = await File.ReadAllTextAsync(project);
-            await File.WriteAllTextAsync(project, projectXml.Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
-        }
-
         await clone.AddFeedAsync(folder);
-        await clone.RunAsync(folder, string.Join(" && ", QuickStart.GetAddPackageCommands(QuickStart.Readme)));
+        await clone.RunAsync(folder, string.Join(" && ", addCommands));
         return folder;
     }
 
