@@ -27,7 +27,6 @@ internal static class QuickStart
             .First(block => block.Contains(FeedCommand, StringComparison.Ordinal))
             .Replace($"--version {CurrentVersion}", $"--version {PackedClone.Version}", StringComparison.Ordinal)
             .Replace("'10.*'", $"'{GetPinnedVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
-            .Replace("'3.*'", $"'{LatestClientVersion}-*'", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns the page's commands that add packages, for the project in the current folder.</summary>
