@@ -24,19 +24,21 @@ internal static class CompiledCodeReader
         return new LibraryCode([.. dependencies], usedNames.Contains, MediatRMethods: [], LockedEndpointMethods: []);
     }
 
-    /// <summary>Reads the implementation of another project's reference assembly. Returns null if it isn't available.</summary>
+    /// <summary>Returns the path of a project's implementation, or null if the specified file isn't the reference assembly of a project.</summary>
     /// <remarks>The SDK writes the reference assembly to <c>obj/…/ref/Name.dll</c>, and the implementation to the parent folder.</remarks>
+    public static string? FindImplementationPath(string assemblyPath)
+    {
+        var folder = Path.GetDirectoryName(assemblyPath);
+        return Path.GetFileName(folder) == "ref" ? Path.Combine(Path.GetDirectoryName(folder)!, Path.GetFileName(assemblyPath)) : null;
+    }
+
+    /// <summary>Reads the implementation of another project. Returns null if it isn't available.</summary>
     [SuppressMessage("MicrosoftCodeAnalysisCorrectness", "RS1035", Justification = "The compiler receives only the reference assembly, without method bodies.")]
-    public static LibraryCode? TryReadProject(string referenceAssemblyPath)
+    public static LibraryCode? TryReadProject(string path)
     {
         try
         {
-            var referenceAssembly = new FileInfo(referenceAssemblyPath);
-            if (referenceAssembly.Directory is not { Name: "ref", Parent: { } intermediateFolder })
-                return null;
-
             // Another build must be able to replace the file while it's open.
-            var path = Path.Combine(intermediateFolder.FullName, referenceAssembly.Name);
             using var implementation = new PEReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
             return ReadProject(implementation);
         }

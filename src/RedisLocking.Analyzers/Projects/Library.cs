@@ -45,7 +45,7 @@ internal sealed class Library
             if (compilation.GetAssemblyOrModuleSymbol(reference) is not IAssemblySymbol assembly || Packages.Contains(assembly.Name))
                 continue;
 
-            var mightUsePackages = reference is CompilationReference || UsesPackages(assembly) || IsUserReferenceAssembly(assembly);
+            var mightUsePackages = reference is CompilationReference || UsesPackages(assembly) || IsUserReferenceAssembly(assembly, reference);
             if (mightUsePackages)
                 yield return new Library(assembly, reference);
         }
@@ -56,8 +56,8 @@ internal sealed class Library
 
     private static LibraryCode? ReadCompiledCode(IAssemblySymbol assembly, MetadataReference reference)
     {
-        if (IsReferenceAssembly(assembly))
-            return reference is PortableExecutableReference { FilePath: { Length: > 0 } path } ? CompiledCodeReader.TryReadProject(path) : null;
+        if (IsReferenceAssembly(assembly, reference))
+            return FindImplementationPath(reference) is { } path ? CompiledCodeReader.TryReadProject(path) : null;
 
         return assembly.GetMetadata()?.GetModules() is [var module] ? CompiledCodeReader.ReadPackage(module.GetMetadataReader()) : null;
     }
@@ -67,10 +67,16 @@ internal sealed class Library
 
     // A build passes other projects as reference assemblies. They omit the references that only method bodies need, so any of them might use
     // RedisLocking without referencing it. The reference assemblies of .NET itself are excluded.
-    private static bool IsUserReferenceAssembly(IAssemblySymbol assembly) =>
-        assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase") && IsReferenceAssembly(assembly);
+    private static bool IsUserReferenceAssembly(IAssemblySymbol assembly, MetadataReference reference) =>
+        assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase")
+        && IsReferenceAssembly(assembly, reference);
 
-    private static bool IsReferenceAssembly(IAssemblySymbol assembly) => assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
+    // The attribute isn't visible on the reference assembly of an F# project.
+    private static bool IsReferenceAssembly(IAssemblySymbol assembly, MetadataReference reference) =>
+        FindImplementationPath(reference) is not null || assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
+
+    private static string? FindImplementationPath(MetadataReference reference) =>
+        reference is PortableExecutableReference { FilePath: { Length: > 0 } path } ? CompiledCodeReader.FindImplementationPath(path) : null;
 
     private static IEnumerable<string> GetReferencedTypeNames(IAssemblySymbol assembly) =>
         from module in assembly.GetMetadata()?.GetModules() ?? []

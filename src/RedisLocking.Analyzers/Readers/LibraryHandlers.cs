@@ -30,7 +30,9 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
 
     private LockedCode? FindInSetupMethod(InvocationExpressionSyntax call, string name)
     {
-        if (FindLibraries(project.Names.Bind(call)).FirstOrDefault() is not { Code: { } code } library)
+        if (project.Names.Bind(call) is not [IMethodSymbol method] || FindLibraries([method]).FirstOrDefault() is not { Code: { } code } library)
+            return null;
+        if (MightSelectHandlers(method) || GetContents(library).AmbiguousMethodNames.Contains(name))
             return null;
         if (code.LockedEndpointMethods.Contains(name))
             return new LockedCode($"[Locked] in {name}", Place.Endpoint);
@@ -42,19 +44,36 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
         return FindRequest(GetContents(library).HasMediatRHandlers ? [library] : referenced);
     }
 
-    private LockedCode? FindRequest(IEnumerable<Library> libraries) =>
-        libraries.Select(library => GetContents(library).LockedRequest).FirstOrDefault(request => request is not null) is { } locked
-            ? new LockedCode($"the lock of {locked.Name}", Place.Request)
-            : null;
+    // An argument such as an assembly or a flag can decide what the method adds. A framework service or a connection string doesn't.
+    private static bool MightSelectHandlers(IMethodSymbol method) =>
+        method.Parameters.Select(parameter => parameter.Type).Concat(method.TypeArguments).Any(type => !IsFrameworkTypeOrString(type));
 
-    // MVC adds the controllers of every referenced project, unless the application selects its parts.
+    private static bool IsFrameworkTypeOrString(ITypeSymbol type) =>
+        type.SpecialType == SpecialType.System_String || type.ContainingAssembly?.Name.StartsWith("Microsoft.", StringComparison.Ordinal) is true;
+
+    private static LockedCode? Describe(INamedTypeSymbol? lockedType, Place place) =>
+        lockedType is null ? null : new LockedCode($"the lock of {lockedType.ToDisplayString(SymbolDisplayFormat.CSharpShortErrorMessageFormat)}", place);
+
+    private LockedCode? FindRequest(IEnumerable<Library> libraries)
+    {
+        if (project.Names.ContainsAny("TypeEvaluator"))
+            return null;
+
+        return Describe(libraries.Select(library => GetContents(library).LockedRequest).FirstOrDefault(request => request is not null), Place.Request);
+    }
+
+    // MVC adds the controllers of the projects that the SDK lists in attributes, unless the application selects its parts.
     private LockedCode? FindController()
     {
         if (project.Names.ContainsAny("ConfigureApplicationPartManager", "PartManager"))
             return null;
 
-        var controller = project.Libraries.Select(library => GetContents(library).LockedController).FirstOrDefault(found => found is not null);
-        return controller is null ? null : new LockedCode($"the lock of {controller.Name}", Place.Endpoint);
+        var partNames = project.Assembly.GetAttributes()
+            .Where(attribute => attribute.AttributeClass?.Is("Microsoft.AspNetCore.Mvc.ApplicationParts.ApplicationPartAttribute") is true)
+            .Select(attribute => attribute.ConstructorArguments.FirstOrDefault().Value)
+            .ToList();
+        var parts = project.Libraries.Where(library => partNames.Contains(library.Assembly.Name));
+        return Describe(parts.Select(library => GetContents(library).LockedController).FirstOrDefault(controller => controller is not null), Place.Endpoint);
     }
 
     private IEnumerable<Library> FindLibraries(IEnumerable<ISymbol> symbols)
@@ -77,8 +96,17 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
             .OfType<INamedTypeSymbol>()
             .ToList();
 
+        // LibraryCode identifies a method only by its name.
+        var ambiguousNames = classes
+            .SelectMany(type => type.GetMembers())
+            .Where(member => member is IMethodSymbol { DeclaredAccessibility: Accessibility.Public })
+            .GroupBy(method => method.Name, StringComparer.Ordinal)
+            .Where(methods => methods.Count() > 1)
+            .Select(methods => methods.Key);
+
         // The types are sorted, because their order differs between source code and metadata.
         return new Contents(
+            AmbiguousMethodNames: [.. ambiguousNames],
             HasMediatRHandlers: handledRequests.Count > 0 || classes.Exists(type => type.Is("MediatR.INotificationHandler")),
             LockedRequest: handledRequests.Where(IsLockedRequest).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault(),
             LockedController: classes.Where(IsLockedController).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault());
@@ -96,5 +124,6 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
     /// <param name="Place">An endpoint or a request.</param>
     internal sealed record LockedCode(string DisplayName, Place Place);
 
-    private sealed record Contents(bool HasMediatRHandlers, INamedTypeSymbol? LockedRequest, INamedTypeSymbol? LockedController);
+    private sealed record Contents(
+        HashSet<string> AmbiguousMethodNames, bool HasMediatRHandlers, INamedTypeSymbol? LockedRequest, INamedTypeSymbol? LockedController);
 }

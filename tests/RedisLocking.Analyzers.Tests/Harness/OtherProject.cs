@@ -35,6 +35,15 @@ internal static class OtherProject
         return project.AddMetadataReference(MetadataReference.CreateFromImage(Emit(library, isFullAssembly: false), filePath: referencePath));
     }
 
+    /// <summary>Replaces the last reference with an assembly at the same path that has no <c>ReferenceAssemblyAttribute</c>, as for an F# project.</summary>
+    public static Project WithUnmarkedReferenceAssembly(this Project project, string name, string source)
+    {
+        var marked = (PortableExecutableReference)project.MetadataReferences[^1];
+        var withoutMarked = project.RemoveMetadataReference(marked);
+        var image = Emit(Compile(withoutMarked, name, source), isFullAssembly: true);
+        return withoutMarked.AddMetadataReference(MetadataReference.CreateFromImage(image, filePath: marked.FilePath));
+    }
+
     private static CSharpCompilation Compile(Project project, string name, string source) => CSharpCompilation.Create(
         name,
         [CSharpSyntaxTree.ParseText($"using Microsoft.Extensions.DependencyInjection; using RedisLocking; {source}")],
