@@ -37,11 +37,14 @@ public sealed class EndpointTests
     public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) =>
         new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
 
-    [Theory]
-    [InlineData("")]
-    [InlineData(".AddInMemoryLocking()")]
-    public Task AddRedisLocks_before_another_provider_protects_an_endpoint(string services) =>
-        new Application(services, Locked) { Builder = "builder.AddRedisLocks();" }.ShouldBeLockedAsync();
+    [Fact]
+    public Task AddRedisLocks_before_another_provider_protects_an_endpoint() =>
+        new Application(Pipeline: Locked) { Builder = "builder.AddRedisLocks();" }.ShouldBeLockedAsync();
+
+    [Fact]
+    public Task In_memory_locks_that_replace_Redis_in_Production_protect_an_endpoint_and_log_a_warning() =>
+        new Application(".AddInMemoryLocking()", Locked) { Builder = "builder.AddRedisLocks();" }
+            .ShouldBeLockedAndLogAsync(60, "AddInMemoryLocking has replaced it in the Production environment");
 
     [Fact]
     public Task Startup_fails_for_an_idempotent_endpoint_if_only_AddLocking_is_called() =>
