@@ -8,7 +8,7 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short fault and volume campaigns, and the models' ;;
-    ci) echo '40 min|the build, every tier without the extended tests, lint, the examples of the clients, demo and sdk-only' ;;
+    ci) echo '45 min|the build, every tier without the extended tests, lint, the examples of the clients, demo and sdk-only' ;;
     full) echo '2 h|ci, and the suites that a change rarely affects; "tests/run.sh full --help" lists them' ;;
     demo) echo '2 min|the demo as a user runs it, including its first Debug build' ;;
     sdk-only) echo '5 min|the demo and "dotnet test" in a sandbox that has only the SDK' ;;
