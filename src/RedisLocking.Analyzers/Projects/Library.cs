@@ -56,8 +56,10 @@ internal sealed class Library
 
     private static LibraryCode? ReadCompiledCode(IAssemblySymbol assembly, MetadataReference reference)
     {
-        if (IsReferenceAssembly(assembly, reference))
-            return FindImplementationPath(reference) is { } path ? CompiledCodeReader.TryReadProject(path) : null;
+        if (FindImplementationPath(reference) is { } path)
+            return CompiledCodeReader.TryReadProject(path);
+        if (HasReferenceAssemblyAttribute(assembly))
+            return null;
 
         return assembly.GetMetadata()?.GetModules() is [var module] ? CompiledCodeReader.ReadPackage(module.GetMetadataReader()) : null;
     }
@@ -66,14 +68,13 @@ internal sealed class Library
         assembly.Modules.SelectMany(module => module.ReferencedAssemblies).Any(referenced => Packages.Contains(referenced.Name));
 
     // A build passes other projects as reference assemblies. They omit the references that only method bodies need, so any of them might use
-    // RedisLocking without referencing it. The reference assemblies of .NET itself are excluded.
+    // RedisLocking without referencing it. The reference assemblies of .NET itself are excluded. For an F# project, only the path identifies one.
     private static bool IsUserReferenceAssembly(IAssemblySymbol assembly, MetadataReference reference) =>
         assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase")
-        && IsReferenceAssembly(assembly, reference);
+        && (FindImplementationPath(reference) is not null || HasReferenceAssemblyAttribute(assembly));
 
-    // The attribute isn't visible on the reference assembly of an F# project.
-    private static bool IsReferenceAssembly(IAssemblySymbol assembly, MetadataReference reference) =>
-        FindImplementationPath(reference) is not null || assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
+    private static bool HasReferenceAssemblyAttribute(IAssemblySymbol assembly) =>
+        assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
 
     private static string? FindImplementationPath(MetadataReference reference) =>
         reference is PortableExecutableReference { FilePath: { Length: > 0 } path } ? CompiledCodeReader.FindImplementationPath(path) : null;
