@@ -114,8 +114,6 @@ public sealed class TrackedEntityTests(Databases databases) : ShopTest(databases
         #endregion
     }
 
-    private static Task<bool> SendAsync(AsyncServiceScope scope, IRequest<bool> request) => scope.ServiceProvider.GetRequiredService<ISender>().Send(request);
-
     private async Task<Site> StartAsync(bool hasFence)
     {
         var site = new Site();
@@ -138,24 +136,39 @@ public sealed class TrackedEntityTests(Databases databases) : ShopTest(databases
         await using var scope = site.Services.CreateAsyncScope();
         await using var competitorScope = site.Services.CreateAsyncScope();
         await using var newScope = site.Services.CreateAsyncScope();
-        var db = scope.ServiceProvider.GetRequiredService<ShopDb>();
-        IRequest<bool> purchase = remedy == Remedy.Fenced ? new FencedPurchase(Id) : new Purchase(Id);
-        List<bool> results = [];
 
-        var products = remedy == Remedy.AsNoTracking ? db.Products.AsNoTracking() : db.Products;
-        if (firstUse == FirstUse.LockedCommand)
-            results.Add(await SendAsync(scope, purchase));
-        if (firstUse == FirstUse.Query || remedy == Remedy.AsNoTracking)
-            await products.SingleAsync(product => product.Id == Id);
-
-        results.Add(await SendAsync(competitorScope, purchase));
+        var previousPurchases = await UseProductAsync(scope, firstUse, remedy);
+        await BuyAsync(competitorScope, remedy);
 
         if (remedy == Remedy.Clear)
-            db.ChangeTracker.Clear();
-        results.Add(await SendAsync(remedy == Remedy.NewScope ? newScope : scope, purchase));
+            scope.ServiceProvider.GetRequiredService<ShopDb>().ChangeTracker.Clear();
+        await BuyAsync(remedy == Remedy.NewScope ? newScope : scope, remedy);
 
-        results.ShouldAllBe(isSold => isSold);
-        return results.Count;
+        return previousPurchases + 2;
+    }
+
+    /// <summary>Queries or buys the product, and returns the number of purchases.</summary>
+    private async Task<int> UseProductAsync(AsyncServiceScope scope, FirstUse firstUse, Remedy remedy)
+    {
+        var db = scope.ServiceProvider.GetRequiredService<ShopDb>();
+        var products = remedy == Remedy.AsNoTracking ? db.Products.AsNoTracking() : db.Products;
+        if (firstUse == FirstUse.Query)
+        {
+            await products.SingleAsync(product => product.Id == Id);
+            return 0;
+        }
+
+        await BuyAsync(scope, remedy);
+        if (remedy == Remedy.AsNoTracking)
+            await products.SingleAsync(product => product.Id == Id);
+        return 1;
+    }
+
+    private async Task BuyAsync(AsyncServiceScope scope, Remedy remedy)
+    {
+        IRequest<bool> purchase = remedy == Remedy.Fenced ? new FencedPurchase(Id) : new Purchase(Id);
+        var isSold = await scope.ServiceProvider.GetRequiredService<ISender>().Send(purchase);
+        isSold.ShouldBeTrue();
     }
 
     [Locked("product:{Id}", WaitMilliseconds = 600_000)]
