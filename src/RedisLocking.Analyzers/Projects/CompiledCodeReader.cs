@@ -76,7 +76,7 @@ internal static class CompiledCodeReader
     }
 
     // An instruction consists of its opcode and the token of its operand. Searching for those bytes is enough, because other IL practically never has them.
-    private static HashSet<string> FindMethodsWithInstruction(PEReader assembly, byte[] opcode, IEnumerable<EntityHandle> operands)
+    private static HashSet<MethodName> FindMethodsWithInstruction(PEReader assembly, byte[] opcode, IEnumerable<EntityHandle> operands)
     {
         HashSet<int> tokens = [.. operands.Select(operand => MetadataTokens.GetToken(operand))];
         if (tokens.Count == 0)
@@ -88,7 +88,7 @@ internal static class CompiledCodeReader
             .. metadata.MethodDefinitions
                 .Select(metadata.GetMethodDefinition)
                 .Where(method => method.RelativeVirtualAddress != 0 && HasInstruction(assembly.GetMethodBody(method.RelativeVirtualAddress), opcode, tokens))
-                .Select(method => metadata.GetString(method.Name)),
+                .Select(method => MethodName.From(method, metadata)),
         ];
     }
 

@@ -15,8 +15,8 @@ internal static class SourceCodeReader
         return new LibraryCode(
             Dependencies: [.. library.ReferencedAssemblyNames.Select(dependency => dependency.Name)],
             Uses: name => names.ContainsAny(name),
-            MediatRMethods: GetContainingMethods(names.Find("AddMediatR")),
-            LockedEndpointMethods: GetContainingMethods(lockedFunctions.SelectMany(function => FindDelegates(function, names))));
+            MediatRMethods: GetContainingMethods(names.Find("AddMediatR"), names),
+            LockedEndpointMethods: GetContainingMethods(lockedFunctions.SelectMany(function => FindDelegates(function, names)), names));
     }
 
     // Returns the expressions that convert a function to a delegate: a lambda itself, or the name of a method that is used without a call.
@@ -31,11 +31,12 @@ internal static class SourceCodeReader
     private static bool IsMethodArgument(SimpleNameSyntax name) => SourceNames.GetQualified(name).Parent is ArgumentSyntax;
 
     // A node in a lambda or a local function is skipped, because the compiler moves it to a separate method.
-    private static HashSet<string> GetContainingMethods(IEnumerable<SyntaxNode> nodes) =>
+    private static HashSet<MethodName> GetContainingMethods(IEnumerable<SyntaxNode> nodes, SourceNames names) =>
     [
         .. nodes.Select(node => node.Ancestors().FirstOrDefault(IsFunction))
             .OfType<MethodDeclarationSyntax>()
-            .Select(method => method.Identifier.ValueText),
+            .Select(names.GetDeclaredMethod)
+            .Select(MethodName.From),
     ];
 
     private static bool IsFunction(SyntaxNode node) => node is MethodDeclarationSyntax or LocalFunctionStatementSyntax or AnonymousFunctionExpressionSyntax;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RedisLocking.Analyzers.Projects;
@@ -26,6 +27,8 @@ internal sealed class SourceNames(Compilation compilation)
 
     /// <summary>Returns the symbols to which the node might refer. The list is empty if the node can't be resolved.</summary>
     public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _symbols.GetOrAdd(node, BindCore);
+
+    public IMethodSymbol GetDeclaredMethod(MethodDeclarationSyntax method) => GetModel(method).GetDeclaredSymbol(method)!;
 
     /// <summary>Returns the value of a constant string, or null for any other node.</summary>
     public string? GetConstantString(SyntaxNode node) => GetModel(node).GetConstantValue(node).Value as string;

@@ -14,7 +14,9 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
     // Comparing the name of each call with this set avoids binding it.
     private readonly Lazy<HashSet<string>> _setupMethods = new(() =>
     [
-        .. project.Libraries.Select(library => library.Code).OfType<LibraryCode>().SelectMany(code => code.MediatRMethods.Concat(code.LockedEndpointMethods)),
+        .. project.Libraries.Select(library => library.Code).OfType<LibraryCode>()
+            .SelectMany(code => code.MediatRMethods.Concat(code.LockedEndpointMethods))
+            .Select(method => method.Name),
     ]);
 
     /// <summary>Returns one locked type or method that the call adds, or null if it isn't known to add any.</summary>
@@ -24,18 +26,20 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
     {
         "AddMediatR" => FindRequest(FindLibraries(call.ArgumentList.DescendantNodes().OfType<SimpleNameSyntax>().SelectMany(project.Names.Bind))),
         "MapControllers" or "MapControllerRoute" or "MapDefaultControllerRoute" => FindController(),
-        _ when _setupMethods.Value.Contains(name) => FindInSetupMethod(call, name),
+        _ when _setupMethods.Value.Contains(name) => FindInSetupMethod(call),
         _ => null,
     };
 
-    private LockedCode? FindInSetupMethod(InvocationExpressionSyntax call, string name)
+    private LockedCode? FindInSetupMethod(InvocationExpressionSyntax call)
     {
         if (project.Names.Bind(call) is not [IMethodSymbol method] || FindLibraries([method]).FirstOrDefault() is not { Code: { } code } library)
             return null;
-        if (MightSelectHandlers(method) || GetContents(library).AmbiguousMethodNames.Contains(name))
+        if (MightSelectHandlers(method) || MethodName.IsOverloaded(method))
             return null;
+
+        var name = MethodName.From(method);
         if (code.LockedEndpointMethods.Contains(name))
-            return new LockedCode($"[Locked] in {name}", Place.Endpoint);
+            return new LockedCode($"[Locked] in {method.Name}", Place.Endpoint);
         if (!code.MediatRMethods.Contains(name))
             return null;
 
@@ -56,6 +60,7 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
 
     private LockedCode? FindRequest(IEnumerable<Library> libraries)
     {
+        // MediatR skips the handlers that the application's TypeEvaluator rejects.
         if (project.Names.ContainsAny("TypeEvaluator"))
             return null;
 
@@ -96,17 +101,8 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
             .OfType<INamedTypeSymbol>()
             .ToList();
 
-        // LibraryCode identifies a method only by its name.
-        var ambiguousNames = classes
-            .SelectMany(type => type.GetMembers())
-            .Where(member => member is IMethodSymbol { DeclaredAccessibility: Accessibility.Public })
-            .GroupBy(method => method.Name, StringComparer.Ordinal)
-            .Where(methods => methods.Count() > 1)
-            .Select(methods => methods.Key);
-
         // The types are sorted, because their order differs between source code and metadata.
         return new Contents(
-            AmbiguousMethodNames: [.. ambiguousNames],
             HasMediatRHandlers: handledRequests.Count > 0 || classes.Exists(type => type.Is("MediatR.INotificationHandler")),
             LockedRequest: handledRequests.Where(IsLockedRequest).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault(),
             LockedController: classes.Where(IsLockedController).OrderBy(type => type.Name, StringComparer.Ordinal).FirstOrDefault());
@@ -124,6 +120,5 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
     /// <param name="Place">An endpoint or a request.</param>
     internal sealed record LockedCode(string DisplayName, Place Place);
 
-    private sealed record Contents(
-        HashSet<string> AmbiguousMethodNames, bool HasMediatRHandlers, INamedTypeSymbol? LockedRequest, INamedTypeSymbol? LockedController);
+    private sealed record Contents(bool HasMediatRHandlers, INamedTypeSymbol? LockedRequest, INamedTypeSymbol? LockedController);
 }

@@ -80,8 +80,8 @@ internal sealed class Registrations(AnalyzedProject project)
 
     private bool LacksRequestRegistration()
     {
-        var usesMediatR = project.Names.ContainsAny("AddMediatR")
-            || project.Libraries.Any(library => library.Code is { } code && project.Names.ContainsAny([.. code.MediatRMethods]));
+        var libraryMethods = project.Libraries.SelectMany(library => library.Code?.MediatRMethods ?? []);
+        var usesMediatR = project.Names.ContainsAny("AddMediatR") || libraryMethods.Any(method => project.Names.ContainsAny(method.Name));
         return usesMediatR && !HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking");
     }
 

@@ -50,6 +50,31 @@ public sealed class LayeredRegistrationTests : IDisposable
         }
         """;
 
+    // Each module has a method with the same name, and the classes differ only in their namespace or their containing type.
+    private const string Modules =
+        $$"""
+        namespace Orders
+        {
+            public static class Module
+            {
+                public static void Add(IServiceCollection s) => s.{{AddMediatR}};
+                public static void Map(WebApplication app) => app.MapPost("/", [Locked("a")] () => 1);
+            }
+
+            public class Update { public class Module { public void Map(WebApplication app) => app.MapPut("/", [Locked("a")] () => 1); } }
+            public class Search { public class Module { public void Map(WebApplication app) => app.MapGet("/", () => 1); } }
+        }
+
+        namespace Reports
+        {
+            public static class Module
+            {
+                public static void Add(IServiceCollection s) { }
+                public static void Map(WebApplication app) => app.MapGet("/", () => 1);
+            }
+        }
+        """;
+
     private readonly DirectoryInfo _buildFolder = Directory.CreateTempSubdirectory("redislocking-projects-");
 
     public void Dispose() => _buildFolder.Delete(recursive: true);
@@ -64,6 +89,9 @@ public sealed class LayeredRegistrationTests : IDisposable
     [InlineData("app.{|RL0010:MapControllers|}();", "the lock of Orders", Controller)]
     [InlineData("app.{|RL0010:MapLambda|}();", "[Locked] in MapLambda", Endpoints)]
     [InlineData("app.{|RL0010:MapMethod|}();", "[Locked] in MapMethod", Endpoints)]
+    [InlineData("Orders.Module.{|RL0010:Add|}(services);", "the lock of Pay", Handlers + Modules)]
+    [InlineData("Orders.Module.{|RL0010:Map|}(app);", "[Locked] in Map", Handlers + Modules)]
+    [InlineData("new Orders.Update.Module().{|RL0010:Map|}(app);", "[Locked] in Map", Handlers + Modules)]
     public async Task Call_that_adds_the_locked_handlers_of_another_project_is_reported_only_without_the_registration(
         string program, string lockedCode, params string[] libraries)
     {
@@ -99,6 +127,8 @@ public sealed class LayeredRegistrationTests : IDisposable
     [InlineData("app.MapUnlocked();", Endpoints)]
     [InlineData("app.MapOptional(writes: false);", Endpoints)]
     [InlineData("app.MapOverloaded();", Endpoints)]
+    [InlineData("Reports.Module.Add(services); Reports.Module.Map(app);", Handlers + Modules)]
+    [InlineData("new Orders.Search.Module().Map(app);", Handlers + Modules)]
     [InlineData("services.AddBus(typeof(Program).Assembly);", Handlers + ConfigurableSetup)]
     [InlineData("services.AddBusFor<Program>();", Handlers + ConfigurableSetup)]
     [InlineData("services.AddMediatR(cfg => { cfg.TypeEvaluator = _ => false; cfg.RegisterServicesFromAssemblyContaining<Pay>(); });", Handlers)]

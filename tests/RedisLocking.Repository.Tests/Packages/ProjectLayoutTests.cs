@@ -29,20 +29,28 @@ public sealed class ProjectLayoutTests(PackedClone clone)
               <ItemGroup><PackageReference Include="RedisLocking.Abstractions" Version="{PackedClone.Version}" /></ItemGroup>
             </Project>
             """);
+
+        // The compiler of the analyzer tests doesn't support extension blocks, so one is tested here.
         await WriteAsync("Orders/Orders.cs",
             """
             public static class Orders
             {
                 public static void MapOrders(this WebApplication app) => app.MapPost("/", [RedisLocking.Locked("a")] () => 1);
+
+                extension(WebApplication app)
+                {
+                    public void MapRefunds() => app.MapPut("/", [RedisLocking.Locked("a")] () => 1);
+                }
             }
             """);
         await WriteAsync("Host/Host.csproj",
             """<Project Sdk="Microsoft.NET.Sdk.Web"><ItemGroup><ProjectReference Include="../Orders/Orders.csproj" /></ItemGroup></Project>""");
-        await WriteAsync("Host/Program.cs", "WebApplication.Create().MapOrders();");
+        await WriteAsync("Host/Program.cs", "var app = WebApplication.Create(); app.MapOrders(); app.MapRefunds();");
 
         var output = await clone.RunAsync(folder, "dotnet build Host");
 
         output.ShouldContain("warning RL0010: The services that enforce [Locked] in MapOrders");
+        output.ShouldContain("warning RL0010: The services that enforce [Locked] in MapRefunds");
 
         Task WriteAsync(string path, string text)
         {
