@@ -48,9 +48,12 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
         return FindRequest(GetContents(library).HasMediatRHandlers ? [library] : referenced);
     }
 
-    // An argument such as an assembly or a flag can decide what the method adds. A framework service or a connection string doesn't.
-    private static bool MightSelectHandlers(IMethodSymbol method) =>
-        method.Parameters.Select(parameter => parameter.Type).Concat(method.TypeArguments).Any(type => !IsFrameworkTypeOrString(type));
+    // An argument such as an assembly, a type or a flag can decide what the method adds. A framework service or a connection string doesn't.
+    private static bool MightSelectHandlers(IMethodSymbol method)
+    {
+        var argumentTypes = method.Parameters.Select(parameter => parameter.Type).Concat(method.TypeArguments).Concat(method.ContainingType.TypeArguments);
+        return !argumentTypes.All(IsFrameworkTypeOrString);
+    }
 
     private static bool IsFrameworkTypeOrString(ITypeSymbol type) =>
         type.SpecialType == SpecialType.System_String || type.ContainingAssembly?.Name.StartsWith("Microsoft.", StringComparison.Ordinal) is true;

@@ -30,6 +30,11 @@ public sealed class LayeredRegistrationTests : IDisposable
 
             public static void AddBusFor<T>(this IServiceCollection s) => s.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<T>());
         }
+
+        public static class Bus<T>
+        {
+            public static void Add(IServiceCollection s) => s.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<T>());
+        }
         """;
 
     // These tests don't reference the packages that declare these methods.
@@ -131,6 +136,7 @@ public sealed class LayeredRegistrationTests : IDisposable
     [InlineData("new Orders.Search.Module().Map(app);", Handlers + Modules)]
     [InlineData("services.AddBus(typeof(Program).Assembly);", Handlers + ConfigurableSetup)]
     [InlineData("services.AddBusFor<Program>();", Handlers + ConfigurableSetup)]
+    [InlineData("Bus<Program>.Add(services);", Handlers + ConfigurableSetup)]
     [InlineData("services.AddMediatR(cfg => { cfg.TypeEvaluator = _ => false; cfg.RegisterServicesFromAssemblyContaining<Pay>(); });", Handlers)]
     public Task RL0010_is_not_reported_for_a_host_that_might_run_no_locked_handler_without_its_lock(string program, string library) =>
         VerifyAsync(program, library);
