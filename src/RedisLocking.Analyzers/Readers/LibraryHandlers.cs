@@ -34,7 +34,9 @@ internal sealed class LibraryHandlers(AnalyzedProject project, LockingTypes type
     {
         if (project.Names.Bind(call) is not [IMethodSymbol method] || FindLibraries([method]).FirstOrDefault() is not { Code: { } code } library)
             return null;
-        if (MightSelectHandlers(method) || MethodName.IsOverloaded(method))
+
+        var isImplementationKnown = !method.IsVirtual && !MethodName.IsOverloaded(method);
+        if (!isImplementationKnown || MightSelectHandlers(method))
             return null;
 
         var name = MethodName.From(method);

@@ -80,6 +80,12 @@ public sealed class LayeredRegistrationTests : IDisposable
         }
         """;
 
+    private const string OverriddenModule =
+        """
+        public class Module { public virtual void Map(WebApplication app) => app.MapPost("/", [Locked("a")] () => 1); }
+        public class ReadOnlyModule : Module { public override void Map(WebApplication app) => app.MapGet("/", () => 1); }
+        """;
+
     private readonly DirectoryInfo _buildFolder = Directory.CreateTempSubdirectory("redislocking-projects-");
 
     public void Dispose() => _buildFolder.Delete(recursive: true);
@@ -134,6 +140,7 @@ public sealed class LayeredRegistrationTests : IDisposable
     [InlineData("app.MapOverloaded();", Endpoints)]
     [InlineData("Reports.Module.Add(services); Reports.Module.Map(app);", Handlers + Modules)]
     [InlineData("new Orders.Search.Module().Map(app);", Handlers + Modules)]
+    [InlineData("Module module = new ReadOnlyModule(); module.Map(app);", OverriddenModule)]
     [InlineData("services.AddBus(typeof(Program).Assembly);", Handlers + ConfigurableSetup)]
     [InlineData("services.AddBusFor<Program>();", Handlers + ConfigurableSetup)]
     [InlineData("Bus<Program>.Add(services);", Handlers + ConfigurableSetup)]
