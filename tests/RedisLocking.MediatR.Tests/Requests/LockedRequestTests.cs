@@ -25,6 +25,10 @@ public sealed class LockedRequestTests
     public void Derived_request_inherits_the_lock_of_its_base_type() => Find<DerivedRequest>().ShouldNotBeNull();
 
     [Fact]
+    public void Attribute_of_a_derived_request_replaces_the_lock_of_its_base_type() =>
+        Find<DerivedRequestWithAttribute>().ShouldNotBeNull().Templates.Select(template => template.Text).ShouldBe(["derived:{Id}"]);
+
+    [Fact]
     public void ILockedRequest_gets_its_policy_from_an_attribute_without_templates()
     {
         Find<NamedLockRequest>().ShouldNotBeNull().Policy.ShouldBe(new LockPolicy());
@@ -66,6 +70,9 @@ public sealed class LockedRequestTests
     private record WaitingRequest(int Id) : IRequest;
 
     private sealed record DerivedRequest(int Id) : WaitingRequest(Id);
+
+    [Locked("derived:{Id}")]
+    private sealed record DerivedRequestWithAttribute(int Id) : WaitingRequest(Id);
 
     private sealed record NamedLockRequest(LockName LockName) : IRequest, ILockedRequest;
 
