@@ -20,7 +20,7 @@ internal static class LockOperations
         new("free mutex with MinHold", trial => AcquireAndReleaseAsync(trial, trial.Locks.Mutex(Name, WithMinHold))),
         new("free semaphore", trial => AcquireAndReleaseAsync(trial, trial.Locks.Semaphore(Name, permits: 2))),
         new("free write lock", trial => AcquireAndReleaseAsync(trial, trial.Locks.WriteLock(Name))),
-        new("free AllOf", trial => AcquireAndReleaseAsync(trial, trial.Locks.AllOf("invoice", Name))),
+        new("free AllOf", trial => AcquireAndReleaseAsync(trial, trial.Locks.AllOf("invoice", Name), ConcurrentReleases)),
         new("held mutex", trial => WaitForPeerAsync(trial, trial.Locks.Mutex(Name), trial.Peer.Mutex(Name))),
         new("held semaphore", trial => WaitForPeerAsync(trial, trial.Locks.Semaphore(Name, permits: 1), trial.Peer.Semaphore(Name, permits: 1))),
         new("held read lock", trial => WaitForPeerAsync(trial, trial.Locks.ReadLock(Name), trial.Peer.WriteLock(Name))),
@@ -34,10 +34,10 @@ internal static class LockOperations
         new("administration", InspectAsync),
     ];
 
-    private static async Task AcquireAndReleaseAsync(Trial trial, IDistributedLock target)
+    private static async Task AcquireAndReleaseAsync(Trial trial, IDistributedLock target, StepKind releaseKind = Release)
     {
         await using var lease = await trial.StepAsync("acquire", Immediate, () => target.AcquireAsync(TimeSpan.Zero));
-        await trial.StepAsync("release", Release, lease.ReleaseAsync);
+        await trial.StepAsync("release", releaseKind, lease.ReleaseAsync);
     }
 
     private static async Task WaitForPeerAsync(Trial trial, IDistributedLock target, IDistributedLock peerLock)

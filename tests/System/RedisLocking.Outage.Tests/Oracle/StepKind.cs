@@ -15,6 +15,12 @@ internal enum StepKind
     /// <summary>The step may also fail if Redis has run it and the reply is lost, because it's then unknown whether the lock was still held.</summary>
     Release,
 
+    /// <summary>
+    /// The step sends multiple releases without waiting for their replies. It may fail like a <see cref="Release"/> step, and also if the connection is
+    /// reset before a later call, because that can lose the reply to the first one.
+    /// </summary>
+    ConcurrentReleases,
+
     /// <summary>The step may fail after any fault, because a retry could revoke the lease of the next holder.</summary>
     ForcedRelease,
 }

@@ -136,6 +136,7 @@ internal sealed class Trial : IAsyncDisposable
     {
         StepKind.Immediate or StepKind.Retried => IsOutage,
         StepKind.Release => IsOutage || _plan?.Fault is Fault.ResetAfter,
+        StepKind.ConcurrentReleases => MayFail(StepKind.Release) || _plan is { Fault: Fault.ResetBefore, Call.Number: > 1 },
         StepKind.ForcedRelease => _plan is not null,
         _ => false,
     };
