@@ -77,8 +77,9 @@ internal sealed class EndpointLocks
         {
             throw new FormatException(
                 $"The placeholder {unknown} passes through a JSON list, which isn't supported. To lock each element, put the list in a type with a "
-                + "get-only property, such as 'public IEnumerable<int> ProductIds => Lines.Select(line => line.ProductId)', and refer to that as "
-                + "{body:productIds}. Also set WhenValueIsMissing to Reject in [Locked], so that a request never runs if the property can't be read.");
+                + "get-only property, such as 'public IEnumerable<int> ProductIds => Lines?.OfType<OrderLine>().Select(line => line.ProductId) ?? []', "
+                + "and refer to that as {body:productIds}. Also set WhenValueIsMissing to Reject in [Locked], so that a request never runs if the "
+                + "property can't be read.");
         }
 
         var correction = bindings.FindCorrection(unknown);

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.Recipes.Tests.Web;
 
@@ -29,14 +30,26 @@ public sealed class JsonCartTests(RedisServerFixture redis) : RecipeTest(redis)
     }
 
     [Theory]
-    [InlineData("""{"lines":[null,{"productId":1}]}""")]
-    [InlineData("""{"lines":[]}""")]
-    [InlineData("{}")]
-    public async Task Cart_whose_products_cannot_be_read_is_rejected(string json)
+    [InlineData("""{"lines":[]}""", 400)]
+    [InlineData("""{"lines":null}""", 400)]
+    [InlineData("{}", 400)]
+    [InlineData("""{"lines":[null]}""", 400)]
+    [InlineData("""{"lines":[null,{"productId":1}]}""", 409)]
+    [InlineData("""{"lines":[null,{"productId":2}]}""", 200)]
+    public async Task Incomplete_cart_locks_its_products_or_is_rejected(string json, int expectedStatus)
     {
-        var app = await StartAsync(Map);
+        // MVC's validation reads the property too, and returns 500 if it throws.
+        var app = await StartAsync(
+            app =>
+            {
+                app.MapPost("/minimal/carts", [Locked("product:{body:productIds}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (Cart cart) => "ran");
+                app.MapControllers();
+            },
+            builder => builder.Services.AddControllers().AddApplicationPart(typeof(CartsController).Assembly));
+        await using var held = await Locks.Mutex("product:1").AcquireAsync(TimeSpan.Zero);
 
-        await app.PostAsync("/orders", new StringContent(json, Encoding.UTF8, "application/json")).ShouldReturnAsync(400);
+        foreach (var route in (string[])["/minimal/carts", "/mvc/carts"])
+            await app.PostAsync(route, new StringContent(json, Encoding.UTF8, "application/json")).ShouldReturnAsync(expectedStatus);
     }
 
     [Fact]
@@ -72,7 +85,7 @@ public sealed class JsonCartTests(RedisServerFixture redis) : RecipeTest(redis)
     #region json-cart
     public sealed record Cart(List<OrderLine> Lines)
     {
-        public IEnumerable<int> ProductIds => Lines.Select(line => line.ProductId);
+        public IEnumerable<int> ProductIds => Lines?.OfType<OrderLine>().Select(line => line.ProductId) ?? [];
     }
     #endregion
 
@@ -83,4 +96,11 @@ public sealed class JsonCartTests(RedisServerFixture redis) : RecipeTest(redis)
     }
 
     public sealed record OrderLine(int ProductId);
+}
+
+[ApiController]
+public sealed class CartsController : ControllerBase
+{
+    [HttpPost("/mvc/carts"), Locked("product:{body:productIds}", WhenValueIsMissing = WhenValueIsMissing.Reject)]
+    public IActionResult Create(JsonCartTests.Cart cart) => Ok(cart.Lines.Count);
 }
