@@ -8,15 +8,20 @@ lanes=2
 # Builds run in Swedish, because generated code can fail to compile with its minus sign. A compiler server keeps the culture that it starts with,
 # so these builds have a separate one.
 build_culture=(env -u LC_ALL -u LC_MESSAGES LANG=sv_SE.UTF-8 DOTNET_CLI_UI_LANGUAGE=en)
-compiler_server=redislocking-tests-$UID
+
+# A server accepts only builds that use its version of the compiler.
+get_compiler_server() {
+  echo "redislocking-tests-$UID-$(dotnet --version)"
+}
 
 # Builds a solution into $results/build.txt. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority
 # that it starts with. The output goes to a file, because the compiler would keep a pipe open.
 # build_solution SOLUTION [MSBUILD_OPTION]...
 build_solution() {
   # The first generation of the heap is 64 MB, because the compiler allocates much that it soon drops.
-  DOTNET_GCgen0size=4000000 run_with_time_limit 0 nice -n 19 "${build_culture[@]}" dotnet build "$@" --configuration Release --nologo -v quiet \
-    -p:SharedCompilationId="$compiler_server" -p:Precompile="${precompiles:-true}" >"${results:?}/build.txt" 2>&1 </dev/null && return
+  # The server's name is an environment variable, so that a project with another compiler can override it.
+  DOTNET_GCgen0size=4000000 run_with_time_limit 0 nice -n 19 "${build_culture[@]}" SharedCompilationId="$(get_compiler_server)" \
+    dotnet build "$@" --configuration Release --nologo -v quiet -p:Precompile="${precompiles:-true}" >"${results:?}/build.txt" 2>&1 </dev/null && return
   cat "$results/build.txt"
   record "the build" 0 1 0 "$(awk '!seen[$0]++' "$results/build.txt")"
   return 1
@@ -65,7 +70,7 @@ stop_compiler() {
   local compiler_folder
   [ "${suite:?}" = ci ] || return 0
   compiler_folder=$(dotnet msbuild src/RedisLocking -getProperty:RoslynTargetsPath)/bincore
-  dotnet "$compiler_folder/VBCSCompiler.dll" -shutdown -pipename:"$compiler_server" >/dev/null 2>&1
+  dotnet "$compiler_folder/VBCSCompiler.dll" -shutdown -pipename:"$(get_compiler_server)" >/dev/null 2>&1
 }
 
 # How many test classes of a project run at a time. xunit's default is one for each core, and TestsMostlyWait makes it six.
