@@ -61,7 +61,10 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         next.FencingToken.ShouldBeGreaterThan(leases[7].FencingToken);
         (await session.CloseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
-        (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
+
+        // A lease whose loss the timer is still reporting is released in the background. Otherwise, its key would remain for an hour.
+        await Eventually.BecomesTrueAsync(
+            async () => (await Server.GetKeysAsync()) is ["locks:token", "locks:{order:7}"], "only the counter and the next holder's lock are left");
     }
 
     [Fact]
