@@ -52,6 +52,17 @@ public sealed class JsonCartTests(RedisServerFixture redis) : RecipeTest(redis)
             await app.PostAsync(route, new StringContent(json, Encoding.UTF8, "application/json")).ShouldReturnAsync(expectedStatus);
     }
 
+    [Theory]
+    [InlineData("""{"lines":[null,{"productId":1}]}""")]
+    [InlineData("{}")]
+    public async Task Cart_whose_property_throws_is_rejected(string json)
+    {
+        var app = await StartAsync(app => app.MapPost(
+            "/orders", [Locked("product:{body:productIds}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (CartWithoutNullChecks cart) => "ran"));
+
+        await app.PostAsync("/orders", new StringContent(json, Encoding.UTF8, "application/json")).ShouldReturnAsync(400);
+    }
+
     [Fact]
     public async Task Cart_whose_property_has_JsonIgnore_is_rejected()
     {
@@ -88,6 +99,11 @@ public sealed class JsonCartTests(RedisServerFixture redis) : RecipeTest(redis)
         public IEnumerable<int> ProductIds => Lines?.OfType<OrderLine>().Select(line => line.ProductId) ?? [];
     }
     #endregion
+
+    public sealed record CartWithoutNullChecks(List<OrderLine> Lines)
+    {
+        public IEnumerable<int> ProductIds => Lines.Select(line => line.ProductId);
+    }
 
     public sealed record CartWithIgnoredIds(List<OrderLine> Lines)
     {
