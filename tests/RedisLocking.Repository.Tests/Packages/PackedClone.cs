@@ -15,8 +15,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 public sealed class PackedClone : IAsyncLifetime
 {
     /// <summary>
-    /// The package version. It's a dedicated version because NuGet would prefer a cached package of the same version from a previous commit. It must
-    /// not be lower than the version of the API baselines.
+    /// The package version. It's a dedicated version because NuGet would prefer a cached package of the same version from a previous commit.
     /// </summary>
     public const string Version = "0.99.65534";
 
