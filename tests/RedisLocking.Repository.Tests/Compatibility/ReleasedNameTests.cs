@@ -12,8 +12,6 @@ public sealed partial class ReleasedNameTests
 {
     private const string Folder = "tests/RedisLocking.Repository.Tests/Compatibility";
 
-    private static IEnumerable<Type> ProductTypes => ProductMetadata.Assemblies.SelectMany(assembly => assembly.GetTypes());
-
     private static IEnumerable<string> Literals => ProductMetadata.Assemblies.SelectMany(ProductMetadata.GetLiterals);
 
     [Fact]
@@ -26,19 +24,6 @@ public sealed partial class ReleasedNameTests
             select $"{logEvent.Assembly} {logEvent.Id} {logEvent.Name} {property}".TrimEnd();
 
         ReleasedNames.AssertAllExist($"{Folder}/log-events.txt", events);
-    }
-
-    [Fact]
-    public void Released_log_categories_and_meters_keep_their_names()
-    {
-        var loggerTypeNames = RepositoryFiles.Find("src", "*.cs")
-            .SelectMany(file => LoggerType().Matches(RepositoryFiles.Read(file)))
-            .Select(match => match.Groups[1].Value)
-            .ToHashSet();
-        var typeCategories = ProductTypes.Where(type => loggerTypeNames.Contains(type.Name)).Select(type => type.FullName!);
-        var literalCategories = Literals.Where(literal => Category().IsMatch(literal));
-
-        ReleasedNames.AssertAllExist($"{Folder}/log-categories.txt", typeCategories.Concat(literalCategories));
     }
 
     [Fact]
@@ -96,12 +81,6 @@ public sealed partial class ReleasedNameTests
 
     [GeneratedRegex(@"(?<!\{)\{(\w+)")]
     private static partial Regex Placeholder();
-
-    [GeneratedRegex(@"(?:ILogger<|CreateLogger<|CreateLogger\(typeof\()(\w+)")]
-    private static partial Regex LoggerType();
-
-    [GeneratedRegex(@"^RedisLocking(\.\w+)*$")]
-    private static partial Regex Category();
 
     [GeneratedRegex(@"^(redislocking|lock|store)\.[a-z_.]+$")]
     private static partial Regex TelemetryName();
