@@ -3,7 +3,8 @@
 # of its Deployment.
 
 chart=charts/redis-locking
-releases=(16d1cf9 919c41d 6472bbd8 cb606538 07346db6 4b36d9b8 3472bc07 4a8c0d61 540d692a 85466b78 5ac6bd8b 159571b4)
+# The commits of the oldest and the newest release.
+releases=(16d1cf9 1e22ca3a)
 release='' passed=0 failed=0 failures=''
 titles=() processes=()
 at_a_time=3

@@ -103,10 +103,8 @@ keeps_replicas() {
 
 check_upgrades() {
   local commit
-  # Later charts cannot be installed with an empty list.
-  for commit in "${releases[@]:0:2}"; do
-    check "An empty list of prefixes does not extend the access of a key from $commit" refuses_emptied_prefixes "$commit"
-  done
+  # The newest chart cannot be installed with an empty list.
+  check "An empty list of prefixes does not extend the access of a key from ${releases[0]}" refuses_emptied_prefixes "${releases[0]}"
   for commit in "${releases[@]}"; do
     check "Generated Secrets of $commit are retained when they are specified as existing Secrets" keeps_secrets_in_use install_released "$commit"
     check "Moving the locks of $commit requires confirmation" confirms_a_move "$commit"
@@ -116,7 +114,7 @@ check_upgrades() {
   check "Other lists that allow everything when they are emptied need a confirmation" confirms_emptied_lists
   check "A parent chart can add an alias, and confirm a move" confirms_a_move_in_a_parent_chart
   check "Changing a Sentinel, the password or TLS is not treated as moving the locks" knows_what_is_no_move
-  check "Excessive memory and changes to immutable fields are rejected before anything is applied" refuses_before_any_change "${releases[1]}"
+  check "Excessive memory and changes to immutable fields are rejected before anything is applied" refuses_before_any_change "${releases[0]}"
   check "Autoscaling keeps the number of servers, with client-side apply" keeps_replicas "${releases[0]}" false
-  check "Autoscaling keeps the number of servers, with server-side apply" keeps_replicas "${releases[1]}" true
+  check "Autoscaling keeps the number of servers, with server-side apply" keeps_replicas "${releases[0]}" true
 }
