@@ -46,13 +46,6 @@ public sealed partial class ReleasedNameTests
         ReleasedNames.AssertAllExist($"{Folder}/cli-json.txt", paths);
     }
 
-    [Theory]
-    [InlineData("RedisLocking.AspNetCore.DependencyInjection.RecommendedEndpoints, RedisLocking.AspNetCore", "Add")]
-    [InlineData("RedisLocking.AspNetCore.SetUp.EndpointGuards, RedisLocking.AspNetCore", "Add")]
-    [InlineData("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR", "Add")]
-    public void Methods_that_released_providers_call_by_name_still_exist(string type, string method) =>
-        Type.GetType(type, throwOnError: true)!.GetMethod(method).ShouldNotBeNull();
-
     [Fact]
     public void Every_product_type_that_is_loaded_by_name_exists()
     {

@@ -25,8 +25,8 @@ internal static class OptionCatalog
     public static IEnumerable<PropertyInfo> GetOptions(Type type) => type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
         .Where(property => property.SetMethod is { IsPublic: true } || property.PropertyType == typeof(JsonSerializerOptions));
 
-    /// <summary>Returns the instance that an application gets from <c>AddRedisLocks</c> and <c>AddFence</c>, and one that it creates with <c>new</c>.</summary>
-    public static (object Registered, object Created) GetDefaults(Type type)
+    /// <summary>Returns the instance that an application gets from <c>AddRedisLocks</c> and <c>AddFence</c>.</summary>
+    public static object GetDefaults(Type type)
     {
         DbContextFencingOptions? fencing = null;
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -35,26 +35,18 @@ internal static class OptionCatalog
         builder.AddFence<DbContext>(options => fencing = options);
         using var host = builder.Build();
 
-        var created = Activator.CreateInstance(type)!;
-        return created switch
+        return Activator.CreateInstance(type) switch
         {
-            DbContextFencingOptions => (fencing!, created),
-            DeadlockOptions => (Resolve<RedisLockOptions>().Deadlocks, created),
-            IdempotencyPolicy => (Resolve<IdempotencyOptions>().DefaultPolicy, created),
-            LockPolicy policy => (GetEffectivePolicy(Resolve<LockPolicies>().Default), GetEffectivePolicy(policy)),
-            RedisLockOptions => (ClearHostValues(Resolve<RedisLockOptions>()), created),
-            _ => (((IOptions<object>)host.Services.GetRequiredService(typeof(IOptions<>).MakeGenericType(type))).Value, created),
+            DbContextFencingOptions => fencing!,
+            DeadlockOptions => Resolve<RedisLockOptions>().Deadlocks,
+            IdempotencyPolicy => Resolve<IdempotencyOptions>().DefaultPolicy,
+            LockPolicy => Resolve<LockPolicies>().For(new LockedAttribute("name")),
+            RedisLockOptions => ClearHostValues(Resolve<RedisLockOptions>()),
+            _ => ((IOptions<object>)host.Services.GetRequiredService(typeof(IOptions<>).MakeGenericType(type))).Value,
         };
 
         T Resolve<T>()
             where T : class => host.Services.GetRequiredService<IOptions<T>>().Value;
-
-        LockPolicy GetEffectivePolicy(LockPolicy policy)
-        {
-            var policies = Resolve<LockPolicies>();
-            policies.Default = policy;
-            return policies.For(new LockedAttribute("name"));
-        }
     }
 
     // These values come from the configuration and the environment of the host above, so they aren't defaults.

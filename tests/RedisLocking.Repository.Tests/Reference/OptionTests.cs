@@ -15,7 +15,8 @@ public sealed partial class OptionTests
     /// <summary>Maps an options type to its validator. Types that are validated only when they're used aren't included.</summary>
     private static readonly Dictionary<Type, Action<object>> Validators = new()
     {
-        [typeof(RedisLockOptions)] = CreateValidator<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
+        [typeof(RedisLockOptions)] = CreateValidator<RedisLockOptions>(
+            (services, options) => services.AddRedisLocks(configure: other => Copy(options, other))),
         [typeof(InMemoryLockOptions)] = CreateValidator<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
         [typeof(RedisStoreOptions)] = CreateValidator<RedisStoreOptions>(
             (services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),

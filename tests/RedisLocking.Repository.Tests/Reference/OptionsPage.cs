@@ -28,7 +28,7 @@ internal static partial class OptionsPage
     };
 
     // An attribute has no defaults, because the policy applies to the properties that aren't set.
-    private static readonly Dictionary<Type, (object Registered, object Created)> Defaults =
+    private static readonly Dictionary<Type, object> Defaults =
         OptionCatalog.Types.Where(type => !IsAttribute(type)).ToDictionary(type => type, OptionCatalog.GetDefaults);
 
     public static IEnumerable<string> Generate() => FirstTypes.Union(OptionCatalog.Types).SelectMany(GenerateSection);
@@ -60,7 +60,7 @@ internal static partial class OptionsPage
         if (relatedType.GetProperty(name) is not { } relatedOption)
             return false;
 
-        return IsAttribute(type) || FormatDefaults(option) == FormatDefaults(relatedOption);
+        return IsAttribute(type) || FormatDefault(option) == FormatDefault(relatedOption);
     }
 
     private static string CreateLink(Type relatedType, List<PropertyInfo> options)
@@ -78,7 +78,9 @@ internal static partial class OptionsPage
 
     private static string[] CreateRow(PropertyInfo option)
     {
-        var (registeredDefault, createdDefault) = FormatDefaults(option);
+        // A policy that the application creates has stricter defaults than the default policy.
+        var registeredDefault = FormatDefault(option);
+        var createdDefault = option.DeclaringType == typeof(IdempotencyPolicy) ? FormatDefault(option, new IdempotencyPolicy()) : registeredDefault;
         if (registeredDefault == createdDefault)
             return [$"`{option.Name}`", FormatType(option), registeredDefault, Describe(option, PlainDefault())];
 
@@ -93,11 +95,7 @@ internal static partial class OptionsPage
         return type.IsEnum ? $"{name}: {OptionValues.Format(Enum.GetNames(type))}" : name;
     }
 
-    private static (string Registered, string Created) FormatDefaults(PropertyInfo option)
-    {
-        var (registered, created) = Defaults[option.DeclaringType!];
-        return (FormatDefault(option, registered), FormatDefault(option, created));
-    }
+    private static string FormatDefault(PropertyInfo option) => FormatDefault(option, Defaults[option.DeclaringType!]);
 
     private static string FormatDefault(PropertyInfo option, object instance) =>
         option == typeof(LeaderElectionOptions).GetProperty(nameof(LeaderElectionOptions.Value))

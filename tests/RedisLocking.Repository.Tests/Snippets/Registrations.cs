@@ -1,11 +1,10 @@
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The registration examples in docs/operations and docs/upgrading/README.md.</summary>
+/// <summary>The registration examples in docs/operations.</summary>
 internal static class Registrations
 {
     public static void Register(IHostApplicationBuilder builder)
@@ -15,16 +14,6 @@ internal static class Registrations
         builder.AddRedisLocks("cache");                // Uses ConnectionStrings:cache.
         builder.AddRedisLocks(connectionName: null);   // Uses the registered IConnectionMultiplexer.
         builder.AddRedisLocks(configure: options => options.ConnectionString = "localhost:6379");
-        #endregion
-    }
-
-    public static void Register(IServiceCollection services, IConfiguration configuration)
-    {
-        #region register
-        services.AddRedisLocking("localhost:6379", options => options.Ttl = TimeSpan.FromMinutes(2));
-        services.AddRedisLocking(configuration.GetSection("Locks"));
-        services.AddRedisLocking();
-        services.AddRedisLocking(provider => provider.GetRequiredKeyedService<IConnectionMultiplexer>("locks"));
         #endregion
     }
 
