@@ -14,7 +14,7 @@ internal static class VersionedScenario
     {
         var time = new ManualTime();
         var services = new ServiceCollection();
-        services.AddSingleton<TimeProvider>(time).AddInMemoryLocking().AddLogging();
+        services.AddRedisLocks().AddSingleton<TimeProvider>(time).AddInMemoryLocking().AddLogging();
         AddMediatR(services, isOutermost);
         services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold });
         services.AddTransient<IRequestHandler<Pay, string>, PayHandler>();
@@ -29,13 +29,18 @@ internal static class VersionedScenario
         return $"MediatR {version}; {response}; streamed {string.Join(' ', streamed)}; {loss}";
     }
 
+    /// <summary>Registers MediatR and a locked request, as a plugin does after its host has called <c>AddRedisLocks</c>.</summary>
+    public static void AddPlugin(IServiceCollection services, bool isOutermost)
+    {
+        AddMediatR(services, isOutermost);
+        services.AddTransient<IRequestHandler<Pay, string>, PayHandler>();
+    }
+
     // Newer versions declare this extension method in a class with a different name, so it's called by reflection.
     private static void AddMediatR(IServiceCollection services, bool isOutermost)
     {
         var configuration = new MediatRServiceConfiguration { TypeEvaluator = _ => false };
-        if (isOutermost)
-            services.AddMediatRLocking();
-        else
+        if (!isOutermost)
             configuration.AddLocking();
         configuration.RegisterServicesFromAssemblyContaining<Pay>().AddOpenBehavior(typeof(TokenDroppingBehavior<,>));
 
