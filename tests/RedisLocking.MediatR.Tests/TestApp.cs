@@ -11,17 +11,15 @@ internal sealed class TestApp : IAsyncDisposable
     private readonly Lazy<ServiceProvider> _provider;
 
     /// <param name="configure">A callback that adds pipeline steps.</param>
-    /// <param name="isLegacy">True to call only <c>AddLocking</c>, before the other pipeline steps, instead of <c>AddRedisLocks</c>.</param>
-    public TestApp(Action<MediatRServiceConfiguration>? configure = null, bool isLegacy = false)
+    /// <param name="usesAddLocking">True to also call <c>AddLocking</c>, before the other pipeline steps.</param>
+    public TestApp(Action<MediatRServiceConfiguration>? configure = null, bool usesAddLocking = false)
     {
-        if (!isLegacy)
-            Services.AddRedisLocks();
-
+        Services.AddRedisLocks();
         Services.AddSingleton<TimeProvider>(Time).AddInMemoryLocking().AddLogging().AddMediatR(configuration =>
         {
             configuration.RegisterServicesFromAssemblyContaining<TestApp>();
             configuration.TypeEvaluator = _ => false; // Each test registers its own handlers.
-            if (isLegacy)
+            if (usesAddLocking)
                 configuration.AddLocking();
             configure?.Invoke(configuration);
         });

@@ -7,7 +7,7 @@ namespace RedisLocking.MediatR.Tests.DependencyInjection;
 [Tier.Unit]
 public sealed class AddLockingTests : IAsyncDisposable
 {
-    private readonly TestApp _app = new(isLegacy: true);
+    private readonly TestApp _app = new(usesAddLocking: true);
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
@@ -50,7 +50,7 @@ public sealed class AddLockingTests : IAsyncDisposable
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
 
         // With the policy defined, the same request is valid.
-        await using var other = new TestApp(isLegacy: true);
+        await using var other = new TestApp(usesAddLocking: true);
         other.Handle<PayWithWait, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));
         await other.StartAsync();
     }
@@ -91,7 +91,6 @@ public sealed class AddLockingTests : IAsyncDisposable
         _app.Handle<Pay, string>(_ => "paid");
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("paid");
-        _app.Get<IEnumerable<IHostedService>>().OfType<RedisLocking.DependencyInjection.LockedRequestsCheck>().Count().ShouldBe(1);
         _app.Get<IEnumerable<ILockLeaseAccessor>>().Count().ShouldBe(1);
     }
 

@@ -24,7 +24,6 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     {
         Default,
         AddLockingFirst,
-        OlderCalls,
     }
 
     public async ValueTask DisposeAsync()
@@ -37,10 +36,9 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     [Theory]
     [InlineData(Setup.Default)]
     [InlineData(Setup.AddLockingFirst)]
-    [InlineData(Setup.OlderCalls)]
     public async Task Retry_after_a_timeout_conflicts_until_the_first_handler_completes(Setup setup)
     {
-        Start(configuration => (setup == Setup.AddLockingFirst ? configuration.AddLocking() : configuration).AddOpenBehavior(typeof(Scripted<,>)), setup);
+        Start(setup: setup);
 
         await Should.ThrowAsync<TimeoutException>(SendAsync(new Slow("a")));
 
@@ -172,7 +170,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     [Theory]
     [InlineData(Setup.Default, true)]
     [InlineData(Setup.Default, false)]
-    [InlineData(Setup.OlderCalls, true)]
+    [InlineData(Setup.AddLockingFirst, true)]
     public async Task Handler_that_starts_after_Send_still_runs_and_logs_one_warning(Setup setup, bool keepsAsyncFlow)
     {
         Start(setup: setup);
@@ -196,10 +194,9 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     [InlineData(Setup.Default, false)]
     [InlineData(Setup.Default, true)]
     [InlineData(Setup.AddLockingFirst, false)]
-    [InlineData(Setup.OlderCalls, false)]
     public async Task Behavior_that_waits_for_a_worker_with_the_async_flow_of_a_previous_request_logs_no_warning(Setup setup, bool reusesRequest)
     {
-        Start(configuration => (setup == Setup.AddLockingFirst ? configuration.AddLocking() : configuration).AddOpenBehavior(typeof(Scripted<,>)), setup);
+        Start(setup: setup);
         ExecutionContext? flowOfWorker = null;
         _script.Behave = next =>
         {
@@ -328,7 +325,8 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
 
     private void Start(Action<MediatRServiceConfiguration>? configure = null, Setup setup = Setup.Default)
     {
-        _app = FencedApp.Create(configure ?? (configuration => configuration.AddOpenBehavior(typeof(Scripted<,>))), isLegacy: setup == Setup.OlderCalls);
+        configure ??= configuration => configuration.AddOpenBehavior(typeof(Scripted<,>));
+        _app = FencedApp.Create(configure, usesAddLocking: setup == Setup.AddLockingFirst);
         _app.Services.AddSingleton(_script).AddSingleton<ILoggerFactory>(_log);
         _app.Services.Configure<LockPolicies>(policies => policies.Add("slow", new LockPolicy { Ttl = Slow.Ttl }));
         _app.Handle<Slow, string>(async (_, token) =>

@@ -192,9 +192,10 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Invalid_placeholder_value_throws_before_the_handler_runs()
+    public async Task Invalid_placeholder_value_throws_before_the_handler_runs_if_AcceptAnyValue_is_disabled()
     {
-        await using var app = new TestApp(isLegacy: true);
+        await using var app = new TestApp();
+        app.Services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = false);
         app.Handle<Register, string>(_ => throw new InvalidDataException("It ran."));
 
         var exception = await Should.ThrowAsync<LockTemplateValueException>(app.Sender.Send(new Register("a\0b")));

@@ -11,6 +11,9 @@ public sealed class PostProcessorTests
 {
     private readonly List<string> _log = [];
 
+    // Event 5 lists the requests of the other tests in this assembly.
+    private IEnumerable<string> Warnings => _log.Where(line => !line.StartsWith("RedisLocking.MediatR Warning 5:", StringComparison.Ordinal));
+
     [Fact]
     public async Task Post_processor_added_after_AddLocking_runs_under_the_lock()
     {
@@ -20,7 +23,7 @@ public sealed class PostProcessorTests
 
         (await app.Sender.Send(new Pay(1))).LockAtCommit.ShouldBe("order:1");
 
-        _log.ShouldBeEmpty();
+        Warnings.ShouldBeEmpty();
         await app.ShouldBeFreeAsync("order:1");
     }
 
@@ -32,7 +35,7 @@ public sealed class PostProcessorTests
 
         (await app.Sender.Send(new Pay(1))).LockAtCommit.ShouldBeNull();
 
-        _log.ShouldHaveSingleItem().ShouldStartWith("RedisLocking.MediatR Warning 2: The locks of Pay are released before their post-processors run, ");
+        Warnings.ShouldHaveSingleItem().ShouldStartWith("RedisLocking.MediatR Warning 2: The locks of Pay are released before their post-processors run, ");
     }
 
     [Fact]
@@ -42,12 +45,12 @@ public sealed class PostProcessorTests
 
         await app.StartAsync();
 
-        _log.ShouldBeEmpty();
+        Warnings.ShouldBeEmpty();
     }
 
     private TestApp CreateApp(Action<MediatRServiceConfiguration> configure)
     {
-        var app = new TestApp(configure, isLegacy: true);
+        var app = new TestApp(configure, usesAddLocking: true);
         app.Services.AddSingleton<ILoggerFactory>(new ListLoggerFactory(_log));
         return app.Handle<Pay, Receipt>(_ => new Receipt()).Handle<Inspect, Receipt>(_ => new Receipt());
     }

@@ -13,9 +13,9 @@ public sealed class WrappedExceptionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lost_lease_throws_LockLostException_if_a_behavior_wraps_the_cancellation(bool isLegacy)
+    public async Task Lost_lease_throws_LockLostException_if_a_behavior_wraps_the_cancellation(bool usesAddLocking)
     {
-        await using var app = new TestApp(AddWrapping, isLegacy);
+        await using var app = new TestApp(AddWrapping, usesAddLocking);
 
         var lost = await Should.ThrowAsync<LockLostException>(SendAsync(app, new OperationCanceledException()));
 

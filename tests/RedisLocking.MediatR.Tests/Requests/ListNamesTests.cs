@@ -30,11 +30,11 @@ public sealed class ListNamesTests
         GetNames(new Combined([new(1, 2), new(3, 4)])).ShouldBe(["1:2", "1:4", "3:2", "3:4"]);
 
     [Fact]
-    public void List_without_values_is_a_missing_value()
+    public void List_without_values_produces_no_name()
     {
-        Should.Throw<LockTemplateValueException>(() => GetNames(new Whole<int[]>([]))).Message.ShouldContain("missing");
-        Should.Throw<LockTemplateValueException>(() => GetNames(new Whole<int[]?>(null))).Message.ShouldContain("missing");
-        Should.Throw<LockTemplateValueException>(() => GetNames(new Whole<int?[]>([null]))).Message.ShouldContain("missing");
+        GetNames(new Whole<int[]>([])).ShouldBeEmpty();
+        GetNames(new Whole<int[]?>(null)).ShouldBeEmpty();
+        GetNames(new Whole<int?[]>([null])).ShouldBeEmpty();
     }
 
     [Fact]

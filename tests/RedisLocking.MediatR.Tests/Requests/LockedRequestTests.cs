@@ -16,7 +16,8 @@ public sealed class LockedRequestTests
     {
         var request = Find<WaitingRequest>().ShouldNotBeNull();
 
-        request.Policy.ShouldBe(new LockPolicy { Wait = TimeSpan.FromSeconds(5), Ttl = TimeSpan.FromSeconds(1) });
+        request.Policy.Wait.ShouldBe(TimeSpan.FromSeconds(5));
+        request.Policy.Ttl.ShouldBe(TimeSpan.FromSeconds(1));
         request.Templates.Select(template => template.Text).ShouldBe(["patient:{Id}"]);
         request.ShareHeld.ShouldBeTrue();
     }
@@ -31,7 +32,7 @@ public sealed class LockedRequestTests
     [Fact]
     public void ILockedRequest_gets_its_policy_from_an_attribute_without_templates()
     {
-        Find<NamedLockRequest>().ShouldNotBeNull().Policy.ShouldBe(new LockPolicy());
+        Find<NamedLockRequest>().ShouldNotBeNull().Policy.ShouldBe(_policies.For(new LockedAttribute()));
         Find<NamedLockRequestWithPolicy>().ShouldNotBeNull().Policy.Wait.ShouldBe(TimeSpan.FromSeconds(5));
     }
 

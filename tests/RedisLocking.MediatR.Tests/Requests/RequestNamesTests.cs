@@ -29,12 +29,7 @@ public sealed class RequestNamesTests
             var request = new Everything(
                 -1.50m, Id, DayOfWeek.Monday, Paid: true, 'x', Day, DateOnly.FromDateTime(Day.DateTime), new Uri("https://a.b/c"), 7, new Code("z"));
 
-            GetNames(request)
-                .ShouldBe(
-                [
-                    $"-1.5#{Id}#Monday#true#x#2030-01-02T02%3A04%3A05.6780000Z#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z",
-                    $"-1.50#{Id}#Monday#True#x#2030-01-02T03%3A04%3A05.6780000+01%3A00#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z", // The legacy name.
-                ]);
+            GetNames(request).ShouldBe([$"-1.5#{Id}#Monday#true#x#2030-01-02T02%3A04%3A05.6780000Z#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z"]);
         }
         finally
         {
@@ -83,8 +78,11 @@ public sealed class RequestNamesTests
     public void ILockedRequest_is_locked_by_its_LockName() => GetNames(new NamedLockRequest("any:thing")).ShouldBe(["any:thing"]);
 
     private static string[] GetNames<TRequest>(TRequest request)
-        where TRequest : notnull =>
-        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.GetNames(request).All.Select(name => name.Value)];
+        where TRequest : notnull
+    {
+        var policies = new LockPolicies { Default = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject } };
+        return [.. LockedMessage.Find(typeof(TRequest), policies)!.GetNames(request).All.Select(name => name.Value)];
+    }
 
     [Locked("register:{UserName|trim|lower}/{User.Email}/{User.Address.Town}")]
     public sealed record Register(string? UserName, User? User) : IRequest<string>;

@@ -23,19 +23,18 @@ public sealed class RequestValueTests : IAsyncDisposable
         Should.ThrowAsync<LockConflictException>(SeparateAsyncFlow.RunAsync(() => _app.Sender.Send(new Price(1.500m, Nothing))))));
 
     [Fact]
-    public Task Handler_gets_the_canonical_lease_while_the_legacy_name_is_also_held() => _app.Sender.Send(new Price(1.50m, () =>
+    public Task Request_holds_only_the_lock_of_the_canonical_value() => _app.Sender.Send(new Price(1.50m, () =>
     {
         _app.Accessor.Lease!.Name.Value.ShouldBe("price:1.5");
-        _app.Accessor.Lease.Parts.Count.ShouldBe(0);
-        return _app.ShouldBeHeldAsync("price:1.50");
+        return _app.ShouldBeFreeAsync("price:1.50");
     }));
 
     [Fact]
-    public async Task Nested_request_shares_the_lock_if_its_legacy_name_differs_from_the_outer_one()
+    public async Task Nested_request_for_another_spelling_of_the_value_requires_ShareHeld()
     {
-        (await _app.Sender.Send(new Price(1.50m, () => _app.Sender.Send(new Price(1.5m, Nothing))))).ShouldBe("done");
-        (await _app.Sender.Send(new Price(1.5m, () => _app.Sender.Send(new Price(1.50m, Nothing))))).ShouldBe("done");
-        await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Price(1.50m, () => _app.Sender.Send(new Price(1.50m, Nothing)))));
+        var nested = _app.Sender.Send(new Price(1.50m, () => _app.Sender.Send(new Price(1.5m, Nothing))));
+
+        (await Should.ThrowAsync<LockHeldByFlowException>(nested)).Message.ShouldContain("set ShareHeld = true");
     }
 
     [Theory]

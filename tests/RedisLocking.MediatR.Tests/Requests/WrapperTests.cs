@@ -1,6 +1,4 @@
 using MediatR;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using RedisLocking.MediatR.Tests.Transactions;
 
 namespace RedisLocking.MediatR.Tests.Requests;
@@ -86,27 +84,14 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Error_is_logged_when_Inner_refers_to_a_collection_or_scalar()
+    public async Task Startup_fails_when_Inner_refers_to_a_collection_or_scalar()
     {
-        await using var app = FencedApp.Create(isLegacy: true);
-        List<string> log = [];
-        app.Services.AddSingleton<ILoggerFactory>(new ListLoggerFactory(log));
-        app.Handle<Batch, string>(_ => "").Handle<Numbered, string>(_ => "");
+        _app.Handle<Batch, string>(_ => "").Handle<Numbered, string>(_ => "");
 
-        await app.StartAsync();
+        var failure = await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync);
 
-        // The fifth word of the log line is the name of the request type.
-        var errors = log.Where(line => line.StartsWith("RedisLocking.MediatR Error 3: ", StringComparison.Ordinal));
-        var reportedTypes = errors.Select(line => line.Split(' ')[4]);
-        reportedTypes.ShouldBe([nameof(Batch), nameof(Numbered)], ignoreOrder: true);
-    }
-
-    [Fact]
-    public async Task Startup_fails_with_AddRedisLocks_when_Inner_refers_to_a_collection()
-    {
-        _app.Handle<Batch, string>(_ => "");
-
-        (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldContain("sets Inner to a collection");
+        failure.Message.ShouldContain("Batch: [Locked] sets Inner to a collection or a scalar value");
+        failure.Message.ShouldContain("Numbered: [Locked] sets Inner to a collection or a scalar value");
     }
 
     private static Identified<IRequest<string>> Wrap(IRequest<string> command) => new(command);

@@ -9,9 +9,9 @@ internal static class FencedApp
 {
     public static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
-    public static TestApp Create(Action<MediatRServiceConfiguration>? configure = null, bool isLegacy = false)
+    public static TestApp Create(Action<MediatRServiceConfiguration>? configure = null, bool usesAddLocking = false)
     {
-        var app = new TestApp(configure, isLegacy);
+        var app = new TestApp(configure, usesAddLocking);
         app.Services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<IAnswerStore>()));
         app.Services.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
         app.Services.Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort }));

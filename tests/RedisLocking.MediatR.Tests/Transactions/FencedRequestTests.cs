@@ -2,6 +2,7 @@ using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using NSubstitute;
+using RedisLocking.Pipeline;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Transactions;
@@ -16,9 +17,9 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool isLegacy)
+    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool usesAddLocking)
     {
-        await using var app = FencedApp.Create(isLegacy: isLegacy);
+        await using var app = FencedApp.Create(usesAddLocking: usesAddLocking);
         await app.StartAsync();
         app.GetDatabase().Before["commit"] = () => app.ShouldBeHeldAsync("a");
 
@@ -175,12 +176,12 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task Fenced_request_fails_when_the_pipeline_does_not_capture_the_sender_scope()
     {
-        await using var app = FencedApp.Create(isLegacy: true);
-        app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
+        await using var app = FencedApp.Create(usesAddLocking: true);
+        var outermost = app.Services.Single(service => service.ImplementationType == typeof(OutermostBehavior<,>));
+        app.Services.Remove(outermost);
 
-        (await Should.ThrowAsync<InvalidOperationException>(app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
         (await Should.ThrowAsync<InvalidOperationException>(() => app.Sender.Send(new Fence("a", app.CreateStep("write")))))
-            .Message.ShouldContain("AddRedisLocks");
+            .Message.ShouldContain("cannot access the handler's service scope");
     }
 
     private Task LoseLeaseAsync()
