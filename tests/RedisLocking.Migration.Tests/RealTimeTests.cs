@@ -89,5 +89,9 @@ public sealed class RealTimeTests(RedisServerFixture redis)
 
     private IServiceCollection CreateServices() => new ServiceCollection()
         .AddSingleton<TimeProvider>(_time)
-        .AddRedisLocking(redis.Server.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
+        .AddRedisLocks(configure: options =>
+        {
+            options.ConnectionString = redis.Server.ConnectionString;
+            options.OperationDeadline = TestTimeouts.ServerCall;
+        });
 }

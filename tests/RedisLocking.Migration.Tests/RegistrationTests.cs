@@ -72,7 +72,7 @@ public sealed class RegistrationTests
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
-            .AddRedisLocking(UnreachableRedis)
+            .AddRedisLocks(configure: options => options.ConnectionString = UnreachableRedis)
             .AddKeyedRedisLocking("billing", UnreachableRedis)
             .TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old))
             .BuildServiceProvider();
@@ -89,7 +89,7 @@ public sealed class RegistrationTests
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
-            .AddRedisLocking(UnreachableRedis)
+            .AddRedisLocks(configure: options => options.ConnectionString = UnreachableRedis)
             .TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old))
             .BuildServiceProvider();
 

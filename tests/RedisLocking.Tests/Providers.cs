@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests;
 
-/// <summary>Creates providers with the defaults of <c>AddRedisLocks</c>. On a shared server, each test uses a separate key prefix.</summary>
+/// <summary>Creates providers. On a shared server, each test uses a separate key prefix.</summary>
 internal static class Providers
 {
     public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) => Open(
@@ -19,7 +19,6 @@ internal static class Providers
         var options = new RedisLockOptions
         {
             ConnectionString = connectionString,
-            UsesRecommendedDefaults = true,
             HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier,
         };
         configure?.Invoke(options);

@@ -27,7 +27,7 @@ internal sealed class FiveServers : IAsyncDisposable
 
     /// <summary>Creates a separate quorum provider for the servers.</summary>
     public static RedisQuorumLockProvider CreateProvider(IReadOnlyList<string> endpoints) =>
-        new(new RedisLockOptions { Quorum = [.. endpoints], OperationDeadline = TimeSpan.FromSeconds(10), AdaptToLatency = true });
+        new(new RedisLockOptions { Quorum = [.. endpoints], OperationDeadline = TimeSpan.FromSeconds(10) });
 
     public async Task KillTwoAsync()
     {

@@ -47,14 +47,13 @@ internal sealed class RedisClient : IAsyncDisposable
         {
             options.KeyPrefix = keyPrefix;
             options.OperationDeadline = Deadline;
-            options.AdaptToLatency = true;
         });
         return (RedisLockProvider)services.BuildServiceProvider().GetRequiredKeyedService<ILockProvider>("keyed");
     }
 
     /// <summary>Constructs a lock provider directly, as the manual describes.</summary>
     public RedisLockProvider CreateDirectProvider(string keyPrefix, TimeProvider? time = null) =>
-        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, AdaptToLatency = true }, time);
+        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline }, time);
 
     public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
 

@@ -21,9 +21,13 @@ internal sealed class DeadlockScenario : IScenario
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
-        var earlySearch = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
+        var earlySearch = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100), QuickVictim = true };
         (string, DeadlockOptions)[] compared =
-            [("QuickVictim = true", new() { QuickVictim = true }), ("SearchAfter = 100 ms", earlySearch), ("Detect = false", new() { Detect = false })];
+        [
+            ("QuickVictim = true", new() { QuickVictim = true }),
+            ("QuickVictim, SearchAfter = 100 ms", earlySearch),
+            ("Detect = false", new() { Detect = false }),
+        ];
         var length = run.GetTurnDuration(seconds: 60, quickSeconds: 3);
         var maxWait = run.GetTurnDuration(seconds: 30, quickSeconds: 3);
         await using var workers = await run.StartWorkersAsync(Processes);

@@ -3,9 +3,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-/// <summary>Provides the helpers that the deadlock contracts share.</summary>
+/// <summary>Provides the helpers that the deadlock contracts share. Without <paramref name="options"/>, they test QuickVictim.</summary>
 public abstract class DeadlockContractBase(ProviderFixture fixture, DeadlockOptions? options = null)
-    : ProviderContract(fixture, options ?? new DeadlockOptions { SearchAfter = SearchAfter })
+    : ProviderContract(fixture, options ?? new DeadlockOptions { SearchAfter = SearchAfter, QuickVictim = true })
 {
     protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 

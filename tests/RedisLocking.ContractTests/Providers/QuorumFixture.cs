@@ -46,7 +46,6 @@ public sealed class QuorumFixture : ProviderFixture
     {
         Quorum = [.. _servers.Select(server => server.ConnectionString)],
         KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
-        AdaptToLatency = true,
         Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
     });

@@ -30,7 +30,6 @@ public class RedisFixture : ProviderFixture
     {
         ConnectionString = _server!.ConnectionString,
         KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
-        AdaptToLatency = true,
         Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
 

@@ -97,7 +97,7 @@ public sealed class SetNxRecipeTests(RedisServerFixture redis) : IAsyncDisposabl
     {
         var services = new ServiceCollection()
             .AddSingleton<IConnectionMultiplexer>(_connection)
-            .AddRedisLocking(options => options.OperationDeadline = TestTimeouts.ServerCall);
+            .AddRedisLocks(connectionName: null, options => options.OperationDeadline = TestTimeouts.ServerCall);
         if (usesTogetherWith)
             SetNxRecipes.AddBothLocks(services);
 

@@ -9,9 +9,9 @@ public sealed class AddTestLockingTests
     private readonly ServiceCollection _services = [];
 
     [Fact]
-    public void AddTestLocking_replaces_the_provider_of_AddRedisLocking()
+    public void AddTestLocking_replaces_the_provider_of_AddRedisLocks()
     {
-        _services.AddRedisLocking("no-redis.invalid:6379").AddTestLocking();
+        _services.AddRedisLocks().AddTestLocking();
         using var provider = _services.BuildServiceProvider(validateScopes: true);
 
         var locks = provider.GetRequiredService<ILockProvider>();

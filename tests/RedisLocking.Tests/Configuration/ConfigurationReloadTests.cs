@@ -23,14 +23,15 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
-    [InlineData(ConnectionStringKey, "AddRedisLocks")]
-    [InlineData(ConnectionStringKey, "AddRedisLocking")]
-    [InlineData("RedisLocking:ConnectionString", "section")]
-    public async Task Reconnect_uses_the_reloaded_password_and_the_lease_remains_valid(string key, string registration)
+    [InlineData(ConnectionStringKey, null)]
+    [InlineData("RedisLocking:ConnectionString", null)]
+    [InlineData(ConnectionStringKey, "Billing")]
+    [InlineData("Billing:ConnectionString", "Billing")]
+    public async Task Reconnect_uses_the_reloaded_password_and_the_lease_remains_valid(string key, string? providerKey)
     {
         using var password = await RotatingPassword.CreateAsync(_server);
-        await using var host = new ConfiguredHost([$"{key}={GetConnectionString(_server, password)}"], builder => Register(builder, registration));
-        var locks = host.GetProvider();
+        await using var host = new ConfiguredHost([$"{key}={GetConnectionString(_server, password)}"], builder => Register(builder, providerKey));
+        var locks = host.Services.GetRequiredKeyedService<ILockProvider>(providerKey);
         var lease = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero);
 
         await password.ChangeAsync();
@@ -114,14 +115,12 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     private static string GetConnectionString(RedisServer server, RotatingPassword password) =>
         $"{server.Endpoint},user={RotatingPassword.User},password=\"{password.Current}\"";
 
-    private static void Register(HostApplicationBuilder builder, string registration)
+    private static void Register(HostApplicationBuilder builder, string? providerKey)
     {
-        if (registration == "AddRedisLocks")
+        if (providerKey is null)
             builder.AddRedisLocks();
-        else if (registration == "section")
-            builder.Services.AddRedisLocking(builder.Configuration.GetSection("RedisLocking"));
         else
-            builder.Services.AddRedisLocking();
-        builder.Services.Configure<RedisLockOptions>(options => options.OperationDeadline = Clients.LongDeadline);
+            builder.Services.AddKeyedRedisLocking(providerKey, builder.Configuration.GetSection(providerKey));
+        builder.Services.ConfigureAll<RedisLockOptions>(options => options.OperationDeadline = Clients.LongDeadline);
     }
 }

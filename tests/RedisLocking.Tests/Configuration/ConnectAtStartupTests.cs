@@ -16,7 +16,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     [Fact]
     public async Task Provider_connects_at_startup_without_a_call()
     {
-        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint));
+        using var host = await StartAsync(services => services.AddRedisLocks());
 
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 1);
     }
@@ -33,7 +33,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     [Fact]
     public async Task ReplicaAcks_client_connects_at_startup()
     {
-        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint, options => options.ReplicaAcks = 1));
+        using var host = await StartAsync(services => services.AddRedisLocks(configure: options => options.ReplicaAcks = 1));
 
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 2);
     }
@@ -46,7 +46,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
         await using var third = TcpProxy.Start(redis.Server.Port);
 
         using var host = await StartAsync(
-            services => services.AddRedisLocking(options => options.Quorum = [_network.Endpoint, second.Endpoint, third.Endpoint]));
+            services => services.AddRedisLocks(configure: options => options.Quorum = [_network.Endpoint, second.Endpoint, third.Endpoint]));
 
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 3);
     }
@@ -58,7 +58,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
 
         using var host = await StartAsync(services =>
         {
-            services.AddRedisLocking(_network.Endpoint);
+            services.AddRedisLocks();
             var create = services.Last(service => service.ServiceType == typeof(ILockProvider)).ImplementationFactory!;
             services.AddSingleton(provider =>
             {
@@ -78,7 +78,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
         var isFactoryCalled = false;
 
         using var host = await StartAsync(services => services
-            .AddRedisLocking(_network.Endpoint)
+            .AddRedisLocks()
             .AddSingleton(Substitute.For<ILockProvider>())
             .AddKeyedRedisLocking("a", _ => Connect())
             .AddKeyedSingleton("a", Substitute.For<ILockProvider>()));
@@ -96,9 +96,12 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     [Fact]
     public async Task A_provider_that_cannot_be_created_fails_only_when_it_is_used()
     {
-        using var host = await StartAsync(services => services.AddRedisLocking().AddKeyedRedisLocking("a", _ => throw new InvalidDataException()));
+        using var host = await StartAsync(services => services
+            .AddSingleton<IConnectionMultiplexer>(_ => throw new TimeoutException())
+            .AddRedisLocks(connectionName: null)
+            .AddKeyedRedisLocking("a", _ => throw new InvalidDataException()));
 
-        Should.Throw<InvalidOperationException>(() => host.Services.GetRequiredService<ILockProvider>()).Message.ShouldContain("ConnectionString");
+        Should.Throw<TimeoutException>(() => host.Services.GetRequiredService<ILockProvider>());
         Should.Throw<InvalidDataException>(() => host.Services.GetRequiredKeyedService<ILockProvider>("a"));
     }
 
@@ -108,7 +111,9 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     {
         var connectionSource = new TaskCompletionSource<IConnectionMultiplexer>();
 
-        using var host = await StartAsync(services => services.AddRedisLocking(_ => connectionSource.Task.GetAwaiter().GetResult()));
+        using var host = await StartAsync(services => services
+            .AddSingleton(_ => connectionSource.Task.GetAwaiter().GetResult())
+            .AddRedisLocks(connectionName: null));
 
         // The host has started although the factory can't return. Unblock the factory.
         connectionSource.SetCanceled();
@@ -120,8 +125,9 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     {
         _network.HoldReplies();
 
-        using var host = await StartAsync(
-            services => services.AddSingleton<TimeProvider>(new ManualTime()).AddRedisLocking($"{_network.Endpoint},connectTimeout=600000"));
+        using var host = await StartAsync(services => services
+            .AddSingleton<TimeProvider>(new ManualTime())
+            .AddRedisLocks(configure: options => options.ConnectionString = $"{_network.Endpoint},connectTimeout=600000"));
 
         _network.PassReplies();
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 1);
@@ -132,7 +138,7 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     public async Task Wait_fails_while_Redis_was_never_reachable_and_the_provider_connects_later()
     {
         await _network.RefuseConnectionsAsync();
-        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint, options => options.MaxOutage = TimeSpan.FromHours(1)));
+        using var host = await StartAsync(services => services.AddRedisLocks(configure: options => options.MaxOutage = TimeSpan.FromHours(1)));
         var locks = host.Services.GetRequiredService<ILockProvider>();
 
         await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout());
@@ -141,17 +147,18 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
         await Eventually.BecomesTrueAsync(() => ((IHasConnections)locks).Runners.Single().Connection.WasConnected, "the client has connected");
     }
 
-    private static async Task<IHost> StartAsync(Action<IServiceCollection> configureServices)
+    // On a busy machine, startup might have completed before the connections were open.
+    private static Task ShouldConnectAsync(ILockProvider locks, int connections) => Eventually.BecomesTrueAsync(
+        () => ((IHasConnections)locks).Runners.Count(runner => runner.Connection is { WasConnected: true, Cluster.IsKnown: true }) == connections,
+        $"{connections} connections are open");
+
+    private async Task<IHost> StartAsync(Action<IServiceCollection> configureServices)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Configuration["ConnectionStrings:Redis"] = _network.Endpoint;
         configureServices(builder.Services);
         var host = builder.Build();
         await host.StartAsync().WithTestTimeout();
         return host;
     }
-
-    // On a busy machine, startup might have completed before the connections were open.
-    private static Task ShouldConnectAsync(ILockProvider locks, int connections) => Eventually.BecomesTrueAsync(
-        () => ((IHasConnections)locks).Runners.Count(runner => runner.Connection is { WasConnected: true, Cluster.IsKnown: true }) == connections,
-        $"{connections} connections are open");
 }

@@ -14,20 +14,24 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
 
     [Fact]
     public async Task Provider_can_be_registered_with_a_connection_string() =>
-        await AssertProviderWorksAsync(services => services.AddRedisLocking(redis.Server.ConnectionString, options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(services => services.AddRedisLocks(configure: options =>
+        {
+            options.ConnectionString = redis.Server.ConnectionString;
+            options.KeyPrefix = _prefix;
+        }));
 
     [Fact]
     public async Task Provider_can_be_registered_with_a_configuration_section()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
-            ["Locks:ConnectionString"] = redis.Server.ConnectionString,
-            ["Locks:KeyPrefix"] = _prefix,
-            ["Locks:Ttl"] = "00:10:00",
+            ["RedisLocking:ConnectionString"] = redis.Server.ConnectionString,
+            ["RedisLocking:KeyPrefix"] = _prefix,
+            ["RedisLocking:Ttl"] = "00:10:00",
         }).Build();
 
         await AssertProviderWorksAsync(
-            services => services.AddRedisLocking(configuration.GetSection("Locks")), minTtlMilliseconds: 500_000, maxTtlMilliseconds: 600_000);
+            services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocks(), minTtlMilliseconds: 500_000, maxTtlMilliseconds: 600_000);
     }
 
     [Fact]
@@ -40,9 +44,9 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
             new("OperationDeadline", "00:00:20"),
             new("ReleaseInBackground", "true"),
         ]).Build();
-        await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
+        await using var services = new ServiceCollection().AddKeyedRedisLocking("a", configuration).BuildServiceProvider();
 
-        await using var lease = await services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        await using var lease = await services.GetRequiredKeyedService<ILockProvider>("a").Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
         lease.ShouldBeAssignableTo<IBackgroundReleasable>()!.ReleasesInBackground.ShouldBeTrue();
     }
@@ -52,25 +56,25 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         await AssertProviderWorksAsync(
-            services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocking(options => options.KeyPrefix = _prefix));
+            services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocks(connectionName: null, options => options.KeyPrefix = _prefix));
 
         multiplexer.IsConnected.ShouldBeTrue("the provider must not close an application-managed connection");
     }
 
     [Fact]
-    public async Task Provider_falls_back_to_the_Redis_connection_string_in_the_configuration()
+    public async Task Provider_uses_the_Redis_connection_string_in_the_configuration()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionStrings:Redis", redis.Server.ConnectionString)]).Build();
 
         await AssertProviderWorksAsync(
-            services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocking(options => options.KeyPrefix = _prefix));
+            services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocks(configure: options => options.KeyPrefix = _prefix));
     }
 
     [Fact]
-    public async Task Provider_can_be_registered_with_a_connection_factory()
+    public async Task Keyed_provider_can_be_registered_with_a_connection_factory()
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        await AssertProviderWorksAsync(services => services.AddRedisLocking(_ => multiplexer, options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(services => services.AddKeyedRedisLocking("a", _ => multiplexer, options => options.KeyPrefix = _prefix), key: "a");
     }
 
     [Fact]
@@ -96,7 +100,8 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     public async Task Startup_fails_with_the_name_of_an_invalid_option()
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddRedisLocking(redis.Server.ConnectionString, options => options.Ttl = TimeSpan.FromMilliseconds(1));
+        builder.Configuration["ConnectionStrings:Redis"] = redis.Server.ConnectionString;
+        builder.AddRedisLocks(configure: options => options.Ttl = TimeSpan.FromMilliseconds(1));
         using var host = builder.Build();
 
         var failure = await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync());
@@ -104,10 +109,12 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         failure.Message.ShouldContain("RedisLockOptions.Ttl");
     }
 
-    [Fact]
-    public void Resolving_the_provider_throws_if_no_connection_is_configured()
+    [Theory]
+    [InlineData("Redis")]
+    [InlineData(null)]
+    public void Resolving_the_provider_throws_if_no_connection_is_configured(string? connectionName)
     {
-        using var services = new ServiceCollection().AddRedisLocking().BuildServiceProvider();
+        using var services = new ServiceCollection().AddRedisLocks(connectionName).BuildServiceProvider();
 
         Should.Throw<InvalidOperationException>(() => services.GetRequiredService<ILockProvider>()).Message.ShouldContain("ConnectionString");
     }
@@ -116,7 +123,8 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     public async Task Unavailable_Redis_does_not_prevent_startup()
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddRedisLocking("127.0.0.1:1", options => options.OperationDeadline = TimeSpan.FromMilliseconds(300));
+        builder.Configuration["ConnectionStrings:Redis"] = "127.0.0.1:1";
+        builder.AddRedisLocks(configure: options => options.OperationDeadline = TimeSpan.FromMilliseconds(300));
         using var host = builder.Build();
 
         await host.StartAsync().WithTestTimeout();
@@ -125,7 +133,8 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());
     }
 
-    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int minTtlMilliseconds = 1, int maxTtlMilliseconds = 30_000)
+    private async Task AssertProviderWorksAsync(
+        Action<IServiceCollection> configureServices, string? key = null, int minTtlMilliseconds = 1, int maxTtlMilliseconds = 30_000)
     {
         var builder = Host.CreateApplicationBuilder();
         configureServices(builder.Services);
@@ -133,7 +142,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         using (var host = builder.Build())
         {
             await host.StartAsync();
-            var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TestTimeouts.ServerCall);
+            var lease = await host.Services.GetRequiredKeyedService<ILockProvider>(key).Mutex("order:42").AcquireAsync(TestTimeouts.ServerCall);
             (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(minTtlMilliseconds, maxTtlMilliseconds);
             await lease.DisposeAsync();
             await host.StopAsync();

@@ -54,8 +54,8 @@ public sealed class PasswordFileTests : IDisposable
     [Fact]
     public void PasswordFile_is_read_from_a_configuration_section()
     {
-        var section = new ConfigurationBuilder().AddInMemoryCollection([new("PasswordFile", PasswordPath)]).Build();
-        using var services = new ServiceCollection().AddRedisLocking(section).BuildServiceProvider();
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("RedisLocking:PasswordFile", PasswordPath)]).Build();
+        using var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddRedisLocks().BuildServiceProvider();
 
         Should.Throw<OptionsValidationException>(() => services.GetRequiredService<IOptions<RedisLockOptions>>().Value)
             .Message.ShouldContain($"'{PasswordPath}' does not exist");

@@ -163,16 +163,17 @@ public sealed class DeadlockSearchTests
     [Fact]
     public async Task The_lock_order_is_read_from_the_configuration()
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1"), new("Deadlocks:Order:0", "user:")])
+        var configuration = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("ConnectionStrings:Redis", "127.0.0.1:1"), new("RedisLocking:Deadlocks:Order:0", "user:")])
             .Build();
-        await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
+        await using var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddRedisLocks().BuildServiceProvider();
 
         await Should.ThrowAsync<LockOrderException>(
             () => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(LongWait).AsTask());
     }
 
     private static RedisLockOptions CreateOptions(string? connectionString) =>
-        new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter } };
+        new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter, QuickVictim = true } };
 
     /// <summary>Makes two providers acquire the locks "a" and "b" in opposite orders, and asserts that exactly one of their waits fails.</summary>
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)

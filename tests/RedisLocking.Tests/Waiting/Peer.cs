@@ -63,7 +63,6 @@ internal sealed class Peer : IAsyncDisposable
             ConnectionString = network.Endpoint,
             KeyPrefix = prefix,
             OperationDeadline = Deadline,
-            UsesRecommendedDefaults = true,
             HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier,
         };
         configure?.Invoke(options);

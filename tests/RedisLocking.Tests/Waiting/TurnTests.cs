@@ -117,7 +117,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
     public async Task Mutex_is_passed_without_a_new_confirmation_only_within_the_derived_budget(
         double roundTrip, double lastRoundTrip, double work, bool isPassed)
     {
-        await using var busy = await Peer.OpenAsync(Server, Prefix, options => options.AdaptToLatency = true, Time);
+        await using var busy = await Peer.OpenAsync(Server, Prefix, time: Time);
 
         // Opening the peer measures round trips of zero, which take up to two windows of 16 calls to be replaced.
         for (var call = 0; call < 32; call++)

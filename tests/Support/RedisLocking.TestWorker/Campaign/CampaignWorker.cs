@@ -59,9 +59,9 @@ internal static class CampaignWorker
 
     private static ILockProvider CreateProvider(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
     {
-        // Two in three processes have the defaults of AddRedisLocks. The others have the short turns of the older calls.
-        var hasRecommendedDefaults = options.Seed % 3 != 0;
-        var settings = new RedisLockOptions { AdaptToLatency = hasRecommendedDefaults, ReleaseInBackground = options.ReleasesInBackground };
+        // One in three processes disables AdaptToLatency, so that it has short turns.
+        var adaptsToLatency = options.Seed % 3 != 0;
+        var settings = new RedisLockOptions { AdaptToLatency = adaptsToLatency, ReleaseInBackground = options.ReleasesInBackground };
 
         // Set the hold-off to exactly the lease TTL, so that the campaign detects a hold-off that expires too early.
         if (options.IsHeldOff)

@@ -16,7 +16,7 @@ public sealed class TlsTopology : Topology
         options.ConnectTimeout = (int)CallDeadline.TotalMilliseconds;
         var connection = ConnectionMultiplexer.Connect(options);
         _connections.Add(connection);
-        return new RedisLockProvider(connection, new RedisLockOptions { OperationDeadline = CallDeadline, AdaptToLatency = true });
+        return new RedisLockProvider(connection, new RedisLockOptions { OperationDeadline = CallDeadline });
     }
 
     public override async ValueTask InitializeAsync() => _redis = await RedisTls.StartAsync();

@@ -18,7 +18,7 @@ public abstract class Topology : IAsyncLifetime
     public abstract ValueTask DisposeAsync();
 
     internal static RedisLockProvider Open(string connectionString) =>
-        new(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = CallDeadline, AdaptToLatency = true });
+        new(new RedisLockOptions { ConnectionString = connectionString, OperationDeadline = CallDeadline });
 }
 
 /// <summary>Runs a single server with an append-only file.</summary>
