@@ -1,4 +1,5 @@
 using Medallion.Threading;
+using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
@@ -105,6 +106,16 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => throw new NotSupportedException();
 
         public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => throw new NotSupportedException();
+
+        public IElection Election(LockName name, LeaseOptions? options = null) => throw new NotSupportedException();
+
+        public IDistributedJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException();
+
+        public IDetachedLease Attach(LeaseHandle handle) => throw new NotSupportedException();
+
+        public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
         public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

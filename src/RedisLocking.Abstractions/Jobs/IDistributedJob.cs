@@ -50,10 +50,10 @@ public interface IDistributedJob
 
     /// <summary>
     /// Records <see cref="JobOptions.Scheduler"/> as the job's scheduler, so that a later scheduler can distinguish a missed occurrence
-    /// from a changed schedule. A class that wraps a job must forward this call, because the default implementation does nothing.
+    /// from a changed schedule.
     /// </summary>
     /// <param name="since">The time after which the occurrences of the schedule are due, according to the store's clock.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the wait for the store.</param>
     /// <exception cref="LockUnavailableException">The store did not respond.</exception>
-    ValueTask RecordSchedulerAsync(DateTimeOffset since, CancellationToken cancellationToken = default) => default;
+    ValueTask RecordSchedulerAsync(DateTimeOffset since, CancellationToken cancellationToken = default);
 }

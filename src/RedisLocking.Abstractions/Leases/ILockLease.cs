@@ -95,6 +95,5 @@ public interface ILockLease : IAsyncDisposable
     /// its TTL.
     /// </exception>
     /// <exception cref="NotSupportedException">This lease cannot be detached.</exception>
-    ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"The lease on lock '{Name}' is a {GetType().Name}, which cannot be detached.");
+    ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default);
 }

@@ -8,10 +8,7 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
-/// If you write a provider that wraps another provider, return the inner provider's locks and leases without wrapping them, and forward every
-/// method. The default implementations of <c>Election</c>, <c>Job</c>, <c>Attach</c> and <c>OpenSessionAsync</c> throw
-/// <c>NotSupportedException</c>. Forward both overloads of <c>OpenSessionAsync</c>. Otherwise, a session that is opened without a TTL uses
-/// 30 seconds instead of the provider's TTL.
+/// If you write a provider that wraps another provider, return the inner provider's locks and leases without wrapping them.
 /// </para>
 /// <para>
 /// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>. The library calls that method to get features such as
@@ -112,7 +109,7 @@ public interface ILockProvider
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     /// <exception cref="NotSupportedException">The provider does not support elections.</exception>
-    IElection Election(LockName name, LeaseOptions? options = null) => throw new NotSupportedException($"{GetType().Name} does not support elections.");
+    IElection Election(LockName name, LeaseOptions? options = null);
 
     /// <summary>
     /// Returns a job that runs once for each occurrence, such as each night, on one of multiple application instances. Each run holds the
@@ -123,7 +120,7 @@ public interface ILockProvider
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     /// <exception cref="NotSupportedException">The locks are on a quorum of servers, or the provider does not support jobs.</exception>
-    IDistributedJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException($"{GetType().Name} does not support jobs.");
+    IDistributedJob Job(LockName name, JobOptions? options = null);
 
     /// <summary>
     /// Returns the detached lease that a handle identifies, for any lock type and in any process. This method doesn't contact the store.
@@ -135,7 +132,7 @@ public interface ILockProvider
     /// </exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     /// <exception cref="NotSupportedException">The provider does not support detached leases.</exception>
-    IDetachedLease Attach(LeaseHandle handle) => throw new NotSupportedException($"{GetType().Name} does not support detached leases.");
+    IDetachedLease Attach(LeaseHandle handle);
 
     /// <summary>
     /// Opens a session, in which any number of mutexes share one TTL and one renewal and are lost together. Use a session if a process
@@ -155,12 +152,11 @@ public interface ILockProvider
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
-    ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not support sessions.");
+    ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Opens a session with the TTL from the provider options, or with <see cref="LeaseOptions.DefaultTtl"/> if the provider has none.
     /// </summary>
     /// <inheritdoc cref="OpenSessionAsync(TimeSpan, CancellationToken)"/>
-    ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => OpenSessionAsync(LeaseOptions.DefaultTtl, cancellationToken);
+    ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default);
 }

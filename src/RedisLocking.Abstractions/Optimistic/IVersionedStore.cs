@@ -25,8 +25,7 @@ public interface IVersionedStore
     TimeProvider TimeProvider { get; }
 
     /// <summary>Gets the history of the store, which is disabled until <see cref="IStoreHistory.EnableAsync"/> is called.</summary>
-    /// <exception cref="NotSupportedException">The store doesn't support a history.</exception>
-    IStoreHistory History => throw new NotSupportedException($"{GetType().Name} does not support a history.");
+    IStoreHistory History { get; }
 
     /// <summary>Atomically evaluates the comparisons of a transaction and executes one of its two lists of operations.</summary>
     /// <param name="request">The comparisons and the operations.</param>
@@ -50,9 +49,7 @@ public interface IVersionedStore
     /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">The range is in multiple hash slots of a Redis Cluster.</exception>
-    /// <exception cref="NotSupportedException">The store doesn't support listing entries.</exception>
-    ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} cannot list entries.");
+    ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default);
 
     /// <summary>Returns a sequence of integers that starts at <see cref="SequenceOptions.Minimum"/> and issues each number once.</summary>
     /// <param name="name">The name: 1 to 1,024 bytes of UTF-8. An entry may have the same name.</param>

@@ -72,8 +72,7 @@ public interface ILockSession : IAsyncDisposable
     /// The list is empty or too long, a name occurs twice, or a lock does not belong to the session. The message identifies the lock.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The session or its provider is closed.</exception>
-    /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
-    IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => throw new NotSupportedException($"{GetType().Name} does not support AllOf.");
+    IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks);
 
     /// <summary>
     /// Returns a candidate for an election whose leadership is bound to the session. The leadership has the session's TTL but is renewed
@@ -85,8 +84,7 @@ public interface ILockSession : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes.</exception>
     /// <exception cref="ObjectDisposedException">The session or its provider is closed.</exception>
-    /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
-    IElection Election(LockName name) => throw new NotSupportedException($"{GetType().Name} does not support elections.");
+    IElection Election(LockName name);
 
     /// <summary>
     /// Closes the session. All waits for its locks fail with an exception. All of its leases are released, even if they are still in use,

@@ -128,6 +128,8 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
 
         public ValueTask<bool> ReleaseAsync() => new(true);
 
+        public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

@@ -11,6 +11,8 @@ internal class RecordingStore(IVersionedStore store) : IVersionedStore
 
     public TimeProvider TimeProvider => store.TimeProvider;
 
+    public virtual IStoreHistory History => store.History;
+
     /// <summary>Starts recording the writes of the current async flow, and returns the dictionary that receives the version written for each key.</summary>
     public static Dictionary<string, long> StartRecording()
     {
@@ -35,6 +37,9 @@ internal class RecordingStore(IVersionedStore store) : IVersionedStore
 
         return reply;
     }
+
+    public ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
+        store.ReadRangeAsync(request, cancellationToken);
 
     public ISequence Sequence(string name, SequenceOptions? options = null) => store.Sequence(name, options);
 

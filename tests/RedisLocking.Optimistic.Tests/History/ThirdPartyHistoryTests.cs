@@ -3,17 +3,14 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>
-/// Tests a third-party store whose history implements only the members from the second release of this library. It can't filter by range, and its
-/// pages have no position.
-/// </summary>
+/// <summary>Tests a third-party store whose history can't filter by range, and whose pages have no position.</summary>
 [Tier.Unit]
 public sealed class ThirdPartyHistoryTests
 {
     [Fact]
     public async Task Ranges_can_be_listed_and_watched_on_a_third_party_history()
     {
-        IVersionedStore store = new ThirdPartyStore(new InMemoryVersionedStore());
+        var store = new ThirdPartyStore(new InMemoryVersionedStore());
         await store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await store.PutAsync("a", 0)).ModifyRevision;
 
@@ -28,9 +25,9 @@ public sealed class ThirdPartyHistoryTests
         watched.ShouldBe(listed);
     }
 
-    private sealed class ThirdPartyStore(IVersionedStore store) : RecordingStore(store), IVersionedStore
+    private sealed class ThirdPartyStore(IVersionedStore store) : RecordingStore(store)
     {
-        public IStoreHistory History { get; } = new ThirdPartyHistory(store.History);
+        public override IStoreHistory History { get; } = new ThirdPartyHistory(store.History);
     }
 
     private sealed class ThirdPartyHistory(IStoreHistory history) : IStoreHistory
@@ -43,6 +40,10 @@ public sealed class ThirdPartyHistoryTests
 
         public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
             history.ReadAsync(keys, revision, cancellationToken);
+
+        public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(
+            IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+            history.ReadAtTimeAsync(keys, unixMicroseconds, cancellationToken);
 
         public async ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default) =>
             await history.ReadChangesAsync(after, last, limit, cancellationToken) with { Position = null };

@@ -19,6 +19,8 @@ internal sealed class CountingStore(IVersionedStore store) : IVersionedStore
 
     public TimeProvider TimeProvider => store.TimeProvider;
 
+    public IStoreHistory History => store.History;
+
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
         Interlocked.Increment(ref _requests);
@@ -29,6 +31,9 @@ internal sealed class CountingStore(IVersionedStore store) : IVersionedStore
         await Task.Yield();
         return reply;
     }
+
+    public ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
+        store.ReadRangeAsync(request, cancellationToken);
 
     public ISequence Sequence(string name, SequenceOptions? options = null) => store.Sequence(name, options);
 }

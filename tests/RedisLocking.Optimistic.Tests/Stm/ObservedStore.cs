@@ -19,6 +19,8 @@ internal sealed class ObservedStore(IVersionedStore store) : IVersionedStore
 
     public TimeProvider TimeProvider => Inner.TimeProvider;
 
+    public IStoreHistory History => Inner.History;
+
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
         Requests++;
@@ -27,6 +29,9 @@ internal sealed class ObservedStore(IVersionedStore store) : IVersionedStore
         await AfterRequest();
         return reply;
     }
+
+    public ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
+        Inner.ReadRangeAsync(request, cancellationToken);
 
     public ISequence Sequence(string name, SequenceOptions? options = null) => Inner.Sequence(name, options);
 }

@@ -19,5 +19,7 @@ internal sealed class SlowLease(ILockLease lease, Action afterLeaseCheck) : ILoc
 
     public ValueTask<bool> ReleaseAsync() => lease.ReleaseAsync();
 
+    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => lease.DetachAsync(ttl, cancellationToken);
+
     public ValueTask DisposeAsync() => lease.DisposeAsync();
 }

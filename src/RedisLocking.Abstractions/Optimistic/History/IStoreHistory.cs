@@ -50,8 +50,7 @@ public interface IStoreHistory
     /// <param name="unixMicroseconds">The Unix time in microseconds, according to the server's clock.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <inheritdoc cref="ReadAsync"/>
-    ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
-        ReadAsync(keys, unixMicroseconds, cancellationToken);
+    ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default);
 
     /// <summary>Reads a page of changes, in the order in which they were made.</summary>
     /// <param name="after">The position of the last change that the caller has received. The page begins after it.</param>

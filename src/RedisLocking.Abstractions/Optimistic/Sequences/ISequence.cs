@@ -64,9 +64,7 @@ public interface ISequence
     /// later numbers were allocated.
     /// </returns>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
-    /// <exception cref="NotSupportedException">The sequence doesn't support returning numbers.</exception>
-    ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not support returning numbers.");
+    ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Stores the range with the sequence. The range then applies to every caller that doesn't specify one, and a caller that specifies a
@@ -75,7 +73,5 @@ public interface ISequence
     /// <param name="range">The range. If the next number is outside this range, the sequence continues at the minimum or is exhausted.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
-    /// <exception cref="NotSupportedException">The sequence doesn't support storing a range.</exception>
-    ValueTask SetRangeAsync(SequenceOptions range, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} cannot store a range.");
+    ValueTask SetRangeAsync(SequenceOptions range, CancellationToken cancellationToken = default);
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Migration.Together;
 
@@ -17,7 +18,7 @@ namespace RedisLocking.Core.Migration.Together;
 /// <para>
 /// The RedisLocking lock comes first because it has a queue. Only the caller that holds it polls the old lock, which has no queue.
 /// </para>
-/// <para>Elections, sessions, detached leases and MinHold aren't supported, because the old libraries have no equivalent.</para>
+/// <para>Elections, jobs, sessions, detached leases and MinHold aren't supported, because the old libraries have no equivalent.</para>
 /// </remarks>
 internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider, IServiceProvider
 {
@@ -47,6 +48,17 @@ internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, Tim
         return parts is [var singleLock] ? singleLock : new TogetherMultiLock(parts, time);
     }
 
+    public IElection Election(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Elections");
+
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw CreateUnsupportedException("Jobs");
+
+    public IDetachedLease Attach(LeaseHandle handle) => throw CreateUnsupportedException("Detached leases");
+
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        throw CreateUnsupportedException("Sessions");
+
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => throw CreateUnsupportedException("Sessions");
+
     public object? GetService(Type serviceType)
     {
         if (serviceType == typeof(TogetherProvider))
@@ -54,6 +66,9 @@ internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, Tim
 
         return (_inner as IServiceProvider)?.GetService(serviceType);
     }
+
+    private static NotSupportedException CreateUnsupportedException(string feature) =>
+        new($"{feature} are not supported with TogetherWith, because the old library has no equivalent. Remove TogetherWith before you use them.");
 
     private static ILockProvider PrepareForMigration(ILockProvider locks)
     {
