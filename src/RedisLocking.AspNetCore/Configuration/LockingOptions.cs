@@ -5,8 +5,6 @@ namespace RedisLocking;
 /// <summary>Provides options that control how endpoints acquire locks and how rejected requests are handled.</summary>
 public sealed class LockingOptions
 {
-    private readonly List<(string Name, LockPolicy Policy)> _policies = [];
-
     /// <summary>
     /// Gets or sets the policy for endpoints that don't specify one. It's assigned to <see cref="LockPolicies.Default"/>, so it also applies to
     /// MediatR requests.
@@ -35,8 +33,6 @@ public sealed class LockingOptions
     /// <value>A value from 1 byte to 1 GB. The default is 65,536.</value>
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
-    internal IEnumerable<(string Name, LockPolicy Policy)> Policies => _policies;
-
     internal Dictionary<string, Func<HttpContext, string?>> Values { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -57,22 +53,6 @@ public sealed class LockingOptions
         if (!Values.TryAdd(name, read))
             throw new ArgumentException($"A value '{name}' already exists.", nameof(name));
 
-        return this;
-    }
-
-    /// <summary>
-    /// Adds a named policy that <see cref="LockedAttribute.Policy"/> can refer to. The policy is added to <see cref="LockPolicies"/>, so MediatR
-    /// requests can also use it.
-    /// </summary>
-    /// <param name="name">The case-sensitive name of the policy.</param>
-    /// <param name="policy">The policy to add.</param>
-    /// <returns>The same options instance, so that calls can be chained.</returns>
-    /// <exception cref="ArgumentException"><paramref name="name"/> is empty.</exception>
-    public LockingOptions AddPolicy(string name, LockPolicy policy)
-    {
-        ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        ArgumentNullException.ThrowIfNull(policy);
-        _policies.Add((name, policy));
         return this;
     }
 }
