@@ -58,6 +58,10 @@ internal sealed class LockedMethods
         return _isExclusionList ? !isListed : isListed;
     }
 
+    /// <summary>Determines whether any request to the endpoint acquires the lock. An endpoint that lists no HTTP methods serves all of them.</summary>
+    public bool IncludesAnyServedBy(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] served || served.Any(Includes);
+
     private static string[] ValidateAndNormalize(Endpoint endpoint, string[] methods, bool readsForm)
     {
         if (methods.Length == 0)
