@@ -16,7 +16,7 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// A value is "checked" if it's read again after model binding and compared with the raw value. Each log entry lists multiple endpoints, because a locked
 /// group can have hundreds.
 /// </remarks>
-internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> logger, IdempotentEndpoints? keys = null)
+internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> logger, IdempotentEndpoints keys)
 {
     public void Run(IEnumerable<Endpoint> endpoints)
     {
@@ -123,21 +123,12 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
             : $"Add a property for the value to the request class, or lock {lockedCommand}";
     }
 
-    private List<Template> GetTemplates(Endpoint endpoint)
+    private IEnumerable<Template> GetTemplates(Endpoint endpoint)
     {
-        try
-        {
-            List<Template> templates = [];
-            if (locks.Find(endpoint)?.NameReader is { } lockReader)
-                templates.Add(new Template(endpoint, lockReader, IsKey: false));
-            if (keys?.Find(endpoint)?.KeyTemplate?.Reader is { } keyReader)
-                templates.Add(new Template(endpoint, keyReader, IsKey: true));
-            return templates;
-        }
-        catch (InvalidOperationException)
-        {
-            return []; // Either the endpoint has no middleware, or UseIdempotency is about to report the error.
-        }
+        if (locks.Find(endpoint)?.NameReader is { } lockReader)
+            yield return new Template(endpoint, lockReader, IsKey: false);
+        if (keys.Find(endpoint)?.KeyTemplate?.Reader is { } keyReader)
+            yield return new Template(endpoint, keyReader, IsKey: true);
     }
 
     /// <summary>Represents the lock templates of an endpoint or, if <paramref name="IsKey"/> is true, the template of its idempotency key.</summary>
