@@ -124,20 +124,6 @@ public sealed class IdempotencyAdviceTests
     }.ShouldReplayAsync();
 
     [Fact]
-    public Task UseIdempotency_before_middleware_that_reads_forms_replays_the_response() => new AdviceScenario("that reads forms", (app, isFixed) =>
-    {
-        if (isFixed)
-            ReadForm(app.UseRouting().UseIdempotency(), buffers: false);
-        else
-            ReadForm(app, buffers: false).UseRouting().UseIdempotency();
-        app.MapPost(Route, () => "ran").RequireIdempotency();
-    })
-    {
-        Setup = (builder, _) => builder.Services.AddInMemoryLocking().AddIdempotency(),
-        SendsForm = true,
-    }.ShouldReplayAsync();
-
-    [Fact]
     public Task Registering_a_store_as_IAnswerStore_replays_its_responses() => new AdviceScenario("AddSingleton<IAnswerStore>", (app, _) => Map(app))
     {
         Services = (services, isFixed) => AddDatabase(services, storesResponses: isFixed),

@@ -27,42 +27,6 @@ public sealed class SetupAdviceTests
         Setup = AddLocksIfFixed,
     }.ShouldLockAsync();
 
-    [Theory]
-    [InlineData("needs an IAnswerStore. Register one, or call builder.AddRedisLocks()", false)]
-    [InlineData("UseIdempotency requires an ILockProvider and an IAnswerStore", true)]
-    public Task AddRedisLocks_registers_the_missing_response_store(string advice, bool callsUseIdempotency) => new AdviceScenario(advice, (app, _) =>
-    {
-        if (callsUseIdempotency)
-            app.UseIdempotency();
-        app.MapPost(Route, () => "ran").RequireIdempotency();
-    })
-    {
-        Setup = AddLocksIfFixed,
-        Services = (services, _) => services.AddSingleton<ILockProvider, FakeLockProvider>().AddEndpointLocking(),
-    }.ShouldReplayAsync();
-
-    [Fact]
-    public Task UseLocking_runs_the_missing_middleware() => new AdviceScenario("Call app.UseLocking() after", (app, isFixed) =>
-    {
-        if (isFixed)
-            app.UseLocking();
-        MapLocked(app);
-    })
-    {
-        Setup = (builder, _) => builder.Services.AddInMemoryLocking().AddLocking(),
-    }.ShouldLockAsync();
-
-    [Fact]
-    public Task UseIdempotency_runs_the_missing_middleware() => new AdviceScenario("Call app.UseIdempotency() after", (app, isFixed) =>
-    {
-        if (isFixed)
-            app.UseIdempotency();
-        app.MapPost(Route, () => "ran").RequireIdempotency();
-    })
-    {
-        Setup = (builder, _) => builder.Services.AddInMemoryLocking().AddIdempotency(),
-    }.ShouldReplayAsync();
-
     [Fact]
     public Task UseFencingTokens_runs_the_missing_middleware() => new AdviceScenario("Call app.UseFencingTokens()", (app, isFixed) =>
     {

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using RedisLocking.AspNetCore.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Browsers;
@@ -82,7 +81,7 @@ public sealed class ErrorPageTests
 
     private static async Task<TestApp> StartAsync(Action<WebApplication> addErrorPages)
     {
-        var app = await TestApp.StartBareAsync(
+        var app = await TestApp.StartAsync(
             app =>
             {
                 addErrorPages(app);
@@ -91,8 +90,7 @@ public sealed class ErrorPageTests
                 app.MapPost("/conflict-in-code", string () => throw new LockConflictException("order", TimeSpan.Zero, TimeSpan.FromSeconds(1)));
                 app.MapPost("/lost-in-code", string () => throw new LockLostException("order", "The lease was lost.", innerException: null));
                 app.MapPost("/application-conflict", () => Results.Conflict());
-            },
-            RecommendedEndpoints.Add);
+            });
 
         // The lease isn't needed, because the lock stays held until the application is disposed.
         _ = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);

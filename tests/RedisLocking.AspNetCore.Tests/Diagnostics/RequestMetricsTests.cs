@@ -14,9 +14,9 @@ public sealed class RequestMetricsTests
     [Fact]
     public async Task Requests_to_idempotent_endpoints_are_counted_by_result()
     {
-        await using var app = await IdempotentApp.StartLegacyAsync(app =>
+        await using var app = await IdempotentApp.StartAsync(app =>
         {
-            app.MapPost("/orders", () => "").RequireIdempotency();
+            app.MapPost("/orders", [Idempotent(RequireKey = true)] () => "");
             app.MapPost("/open", () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed });
         });
         using var measured = Measure(app.Services);
@@ -40,7 +40,7 @@ public sealed class RequestMetricsTests
     [Fact]
     public async Task Requests_and_waits_are_measured_by_route_policy_and_result()
     {
-        await using var app = await TestApp.StartLegacyAsync(
+        await using var app = await TestApp.StartAsync(
             app =>
             {
                 app.MapPost("/orders/{id}", () => "").RequireLock("order:{id}");
@@ -48,7 +48,11 @@ public sealed class RequestMetricsTests
                 app.MapPost("/own", () => "").RequireLock("own", new LockPolicy());
                 app.MapPost("/free", () => "");
             },
-            locking => locking.AddPolicy("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
+            services: services => services.Configure<LockPolicies>(policies =>
+            {
+                policies.AcceptAnyValue = false;
+                policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
+            }));
         using var measured = Measure(app.Services);
 
         await app.Http.PostAsync("orders/7", content: null);

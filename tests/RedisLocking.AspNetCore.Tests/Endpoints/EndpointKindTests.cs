@@ -39,7 +39,7 @@ public sealed class EndpointKindTests
                 app.UseLocking();
                 app.MapGet("/report", () => "computed").CacheOutput().RequireLock("report");
             },
-            services => services.AddLocking().AddOutputCache(),
+            services => services.AddRedisLocksWithTestProvider().AddOutputCache(),
             onKestrel: true);
         var held = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
 

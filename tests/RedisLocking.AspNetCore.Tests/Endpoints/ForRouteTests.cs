@@ -47,7 +47,7 @@ public sealed class ForRouteTests
     [Fact]
     public async Task ForRoute_selects_a_conventional_action_and_does_not_lock_its_GET()
     {
-        await using var app = await TestApp.StartLegacyAsync(
+        await using var app = await TestApp.StartAsync(
             app => app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}"),
             services: services => OneController.Add<MemberController>(services));
         await using var held = await app.Locks.Mutex("ann").AcquireAsync(TimeSpan.Zero);
@@ -60,7 +60,7 @@ public sealed class ForRouteTests
     [Fact]
     public async Task Startup_fails_if_a_form_lock_is_applied_to_a_GET_only_route()
     {
-        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartLegacyAsync(app =>
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app =>
         {
             var account = MapAccount(app);
             account.MapGet("/sign-up", () => "form");
@@ -145,14 +145,14 @@ public sealed class ForRouteTests
             if (isIdempotencyKey)
                 selected.RequireIdempotency(new IdempotencyPolicy { Key = "{form:id}" });
             else
-                selected.RequireLock("{form:email|lower}");
+                selected.RequireLock(new LockedAttribute("{form:email|lower}") { WhenValueIsMissing = WhenValueIsMissing.Reject });
         });
 
         app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldStartWith($"ForRoute(\"{route}\") seems only to show a form");
     }
 
     private static Task<TestApp> StartMembersAsync(Action<WebApplication> map) =>
-        TestApp.StartBareAsync(map, services => OneController.Add<MemberController>(services.AddEndpointLocking()));
+        TestApp.StartAsync(map, services: services => OneController.Add<MemberController>(services));
 
     private static RouteGroupBuilder MapAccount(IEndpointRouteBuilder app)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
@@ -52,7 +53,7 @@ public sealed class LockModeTests
                 app.MapGet("/override", [Locked("catalog", Policy = "reads", Mode = LockMode.Write)] () => "");
                 app.MapGet("/own", () => "").RequireLock("catalog", new LockPolicy { Mode = LockMode.Read });
             },
-            locking => locking.AddPolicy("reads", new LockPolicy { Mode = LockMode.Read }));
+            services: services => services.Configure<LockPolicies>(policies => policies.Add("reads", new LockPolicy { Mode = LockMode.Read })));
         await using var reader = await app.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
 
         (await app.Http.GetAsync("named")).StatusCode.ShouldBe(HttpStatusCode.OK);

@@ -45,7 +45,7 @@ public sealed class LockedMethodTests
     public async Task Startup_fails_if_the_Methods_setting_is_invalid(string template, string[] methods, string expectedError)
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(
-            () => TestApp.StartLegacyAsync(app => app.Map("/orders/{id}", () => "").RequireLock(new LockedAttribute(template) { Methods = methods })));
+            () => TestApp.StartAsync(app => app.Map("/orders/{id}", () => "").RequireLock(new LockedAttribute(template) { Methods = methods })));
 
         failure.Message.ShouldContain(expectedError);
     }

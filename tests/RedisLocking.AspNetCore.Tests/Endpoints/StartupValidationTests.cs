@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
@@ -130,7 +131,8 @@ public sealed class StartupValidationTests
 
     private static async Task<string> GetStartupErrorAsync(LockedAttribute locked) =>
         (await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
-            app => app.MapGet("/", () => "").RequireLock(locked), locking => locking.AddPolicy("patient", new LockPolicy())))).Message;
+            app => app.MapGet("/", () => "").RequireLock(locked),
+            services: services => services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()))))).Message;
 
     [Route("wrong")]
     internal sealed class InvalidLockController : ControllerBase

@@ -103,7 +103,7 @@ public sealed class GrpcTests
                     app.UseGrpcWeb();
                 app.MapGrpcService<StockService>().EnableGrpcWeb().RequireLock("stock");
             },
-            services => services.AddLocking().AddGrpc(),
+            services => services.AddRedisLocksWithTestProvider().AddGrpc(),
             onKestrel: true);
         using var channel = GrpcChannel.ForAddress(app.Address, new GrpcChannelOptions
         {

@@ -43,22 +43,6 @@ internal sealed class TestApp : IAsyncDisposable
             },
             onKestrel);
 
-    /// <summary>Starts an application that calls <c>AddLocking</c> and <c>UseLocking</c>, and therefore has their defaults.</summary>
-    public static Task<TestApp> StartLegacyAsync(
-        Action<WebApplication> map, Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
-        StartBareAsync(
-            app =>
-            {
-                app.UseLocking();
-                map(app);
-            },
-            collection =>
-            {
-                collection.AddLocking(locking);
-                services?.Invoke(collection);
-            },
-            onKestrel);
-
     /// <summary>Starts an application with only a lock provider, its idempotency store, and the specified pipeline and services.</summary>
     public static async Task<TestApp> StartBareAsync(Action<WebApplication> pipeline, Action<IServiceCollection> services, bool onKestrel = false)
     {

@@ -16,4 +16,12 @@ internal static class TestServiceCollectionExtensions
             services.Configure(idempotency);
         return services;
     }
+
+    /// <summary>Calls <c>AddRedisLocks</c> for the specified Redis server, which replaces the provider that the test has registered.</summary>
+    public static IServiceCollection AddRedisLocksOn(this IServiceCollection services, string connectionString, TimeSpan operationDeadline) =>
+        services.AddRedisLocks(configure: options =>
+        {
+            options.ConnectionString = connectionString;
+            options.OperationDeadline = operationDeadline;
+        });
 }

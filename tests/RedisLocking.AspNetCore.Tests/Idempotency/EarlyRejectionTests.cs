@@ -72,7 +72,7 @@ public sealed class EarlyRejectionTests
     [InlineData("forms/tenant", 400)]
     public async Task Request_rejected_for_a_missing_header_runs_when_retried_with_the_header(string path, int status)
     {
-        await using var app = await IdempotentApp.StartLegacyAsync(
+        await using var app = await IdempotentApp.StartAsync(
             app =>
             {
                 app.Use((context, next) =>
@@ -80,7 +80,7 @@ public sealed class EarlyRejectionTests
                 var group = app.MapGroup("").RequireIdempotency();
                 group.MapControllers();
                 group.MapPost("/middleware", () => "ada");
-                group.MapPost("/lock", () => "ada").RequireLock("tenant:{header:Tenant}");
+                group.MapPost("/lock", [Locked("tenant:{header:Tenant}", WhenValueIsMissing = WhenValueIsMissing.Reject)] () => "ada");
                 group.MapPost("/binder", ([FromHeader] string tenant) => tenant);
                 group.MapPost("/filter", () => "ada").AddEndpointFilter(async (call, next) =>
                 {
@@ -126,7 +126,7 @@ public sealed class EarlyRejectionTests
                 app.MapPost("/redirect", () => "").RequireIdempotency();
                 app.MapControllers().RequireIdempotency();
             },
-            services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
+            services => services.AddRedisLocksWithTestProvider().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
 
         using var first = await app.Http.PostWithKeyAsync(path, content: null);
         using var second = await app.Http.PostWithKeyAsync(path, content: null);

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Builder;
@@ -25,7 +26,7 @@ public sealed class FormTests
                 app.MapGet("/token", (HttpContext context, IAntiforgery antiforgery) => antiforgery.GetAndStoreTokens(context).RequestToken);
                 app.MapPost("/", ([FromForm] string name) => $"{name} {++runs}").RequireIdempotency();
             },
-            services => services.AddIdempotency().AddAntiforgery());
+            services => services.AddRedisLocksWithTestProvider().AddAntiforgery());
         using var page = await app.Http.GetAsync("token");
         var cookie = page.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
         var token = await page.Content.ReadAsStringAsync();
@@ -48,7 +49,7 @@ public sealed class FormTests
                 app.UseIdempotency();
                 app.MapPost("/", ([FromForm] string name) => $"{name} {++runs}").DisableAntiforgery().RequireIdempotency();
             },
-            services => services.AddIdempotency());
+            services => services.AddRedisLocksWithTestProvider());
 
         (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada 1");
         (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada 1");
@@ -58,17 +59,18 @@ public sealed class FormTests
     }
 
     [Fact]
-    public async Task Idempotent_endpoint_throws_if_middleware_has_read_the_form_before_routing()
+    public async Task Idempotent_endpoint_throws_if_middleware_replaces_the_buffered_body_and_reads_the_form()
     {
-        await using var app = await TestApp.StartBareAsync(
-            app =>
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            // Request decompression also replaces the body with a stream that can't be rewound.
+            app.Use((context, next) =>
             {
-                app.Use(ReadFormAsync);
-                app.UseRouting();
-                app.UseIdempotency();
-                app.MapPost("/", () => "").RequireIdempotency();
-            },
-            services => services.AddIdempotency());
+                context.Request.Body = PipeReader.Create(context.Request.Body).AsStream();
+                return ReadFormAsync(context, next);
+            });
+            app.MapPost("/", () => "").RequireIdempotency();
+        });
 
         (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync(app, "ada")))
             .Message.ShouldContain("Call app.UseIdempotency() before app.UseAntiforgery()");
@@ -77,7 +79,7 @@ public sealed class FormTests
     [Theory]
     [InlineData(false, HttpStatusCode.OK, 1)]
     [InlineData(true, HttpStatusCode.UnprocessableEntity, 0)]
-    public async Task AddEndpointLocking_warns_once_if_a_form_is_read_before_routing_without_buffering(
+    public async Task Warning_is_logged_once_if_a_form_is_read_before_routing_without_buffering(
         bool enablesBuffering, HttpStatusCode statusForOtherForm, int expectedWarnings)
     {
         await using var app = await TestApp.StartBareAsync(
@@ -92,7 +94,7 @@ public sealed class FormTests
                 app.UseRouting();
                 app.MapPost("/", ([FromForm] string name) => name).DisableAntiforgery().RequireIdempotency();
             },
-            services => services.AddEndpointLocking());
+            services => services.AddRedisLocksWithTestProvider());
 
         (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada");
         using var different = await SendAsync(app, "bob");

@@ -80,14 +80,6 @@ public sealed class IdempotencyStartupTests
     }
 
     [Fact]
-    public async Task Idempotent_endpoint_throws_when_the_middleware_is_missing()
-    {
-        await using var app = await TestApp.StartBareAsync(app => app.MapPost("/", () => "").RequireIdempotency(), services => services.AddIdempotency());
-
-        (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]))).Message.ShouldContain("Call app.UseIdempotency() after");
-    }
-
-    [Fact]
     public async Task Idempotent_endpoint_throws_when_authentication_runs_after_the_middleware()
     {
         await using var app = await TestApp.StartBareAsync(
@@ -101,7 +93,7 @@ public sealed class IdempotencyStartupTests
                 });
                 app.MapPost("/", () => "").RequireIdempotency();
             },
-            services => services.AddIdempotency());
+            services => services.AddRedisLocksWithTestProvider());
 
         (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]))).Message.ShouldContain("the caller was not known yet");
     }

@@ -94,7 +94,7 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
             }).RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
             services =>
             {
-                services.RemoveAll<IAnswerStore>().AddRedisLocking(connectionString, options => Configure(options)).AddEndpointLocking();
+                services.RemoveAll<IAnswerStore>().AddRedisLocks(configure: options => Configure(options).ConnectionString = connectionString);
                 if (responseStore is not null)
                     services.AddSingleton(responseStore);
             });

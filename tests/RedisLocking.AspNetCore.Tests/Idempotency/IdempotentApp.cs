@@ -23,23 +23,6 @@ internal static class IdempotentApp
             },
             onKestrel);
 
-    /// <summary>Starts an application that calls <c>AddIdempotency</c> and <c>UseIdempotency</c>, and therefore has their defaults.</summary>
-    public static Task<TestApp> StartLegacyAsync(
-        Action<WebApplication> map, Action<IdempotencyOptions>? idempotency = null, Action<IServiceCollection>? services = null, bool onKestrel = false) =>
-        TestApp.StartBareAsync(
-            app =>
-            {
-                app.UseIdempotency();
-                app.UseLocking();
-                map(app);
-            },
-            collection =>
-            {
-                collection.AddIdempotency(idempotency);
-                services?.Invoke(collection);
-            },
-            onKestrel);
-
     /// <summary>Sends a POST request with each key as a separate header value.</summary>
     public static Task<HttpResponseMessage> PostAsync(
         this HttpClient http, string path, string[] keys, string body = "{}", CancellationToken cancellationToken = default)

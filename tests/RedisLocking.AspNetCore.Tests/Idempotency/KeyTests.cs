@@ -193,11 +193,11 @@ public sealed class KeyTests
                 return next(context);
             });
             app.UseIdempotency();
-            app.MapMethods("/required", ["GET", "POST", "PUT"], Run).RequireIdempotency();
+            app.MapMethods("/required", ["GET", "POST", "PUT"], Run).RequireIdempotency(new IdempotentAttribute { RequireKey = true });
             app.MapPost("/orders/{id}", Run).RequireIdempotency();
             app.MapPost("/optional", [Idempotent(RequireKey = false)] () => Run());
         },
-        services => services.AddIdempotency(),
+        services => services.AddRedisLocksWithTestProvider(),
         onKestrel);
 
     private string Run() => $"Run {Interlocked.Increment(ref _runs)}";

@@ -65,7 +65,7 @@ public sealed class StoreOutageTests
         }
     }
 
-    private Task<TestApp> StartAsync(RedisServer redis) => IdempotentApp.StartLegacyAsync(
+    private Task<TestApp> StartAsync(RedisServer redis) => IdempotentApp.StartAsync(
         app =>
         {
             app.MapPost("/closed", Run).RequireIdempotency();
@@ -76,8 +76,7 @@ public sealed class StoreOutageTests
                 return Run();
             }).RequireIdempotency();
         },
-        services: services => services.RemoveAll<IAnswerStore>()
-            .AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
+        services: services => services.RemoveAll<IAnswerStore>().AddRedisLocksOn(redis.ConnectionString, operationDeadline: TimeSpan.FromSeconds(8)));
 
     private string Run() => $"Run {++_runs}";
 }

@@ -168,7 +168,7 @@ public sealed class LeaseLifetimeTests
                     await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, statusDescription: null, CancellationToken.None);
                 }).RequireLock("a");
             },
-            services => services.AddLocking(),
+            services => services.AddRedisLocksWithTestProvider(),
             onKestrel: true);
         using var client = new ClientWebSocket();
         await client.ConnectAsync(new UriBuilder(app.Address) { Scheme = "ws" }.Uri, CancellationToken.None).WithTestTimeout();

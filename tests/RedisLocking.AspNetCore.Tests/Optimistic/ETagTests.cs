@@ -181,7 +181,7 @@ public sealed class ETagTests
                 (await store.PutAsync(id, page, ifMatch.IsGiven ? ifMatch.Expected : Expected.Absent)).ToHttpResult());
             app.MapPost("/down", string () => throw new StoreUnavailableException("a", "it is down", mayHaveHappened: true));
         },
-        services => services.AddInMemoryOptimisticStore().AddVersionedStoreAnswers(),
+        services => services.AddInMemoryOptimisticStore().AddVersionedStoreExceptionHandler(),
         onKestrel);
 
     private static async Task<HttpResponseMessage> PutAndExpectAsync(TestApp app, string page, string tag, HttpStatusCode expected)

@@ -59,7 +59,7 @@ public sealed class AcceptedContentTests
                 app.MapPost("/orders/{id}", () => "").RequireLock("order:{id}");
                 app.Map("/error/{status}", (int status) => $"The shop's page for {status}");
             },
-            services => services.AddLocking());
+            services => services.AddRedisLocksWithTestProvider());
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
         using var response = await PostAsync(app, BrowserAcceptHeader);

@@ -108,13 +108,16 @@ public sealed class RejectionTests
     public async Task OnRejected_receives_the_reason_and_can_modify_the_problem()
     {
         var rejections = new List<(LockRejectionReason Reason, int? Status, double? RetryAfter)>();
-        await using var app = await TestApp.StartLegacyAsync(MapOrders, locking => locking.OnRejected = (rejected, _) =>
-        {
-            rejections.Add((rejected.Reason, rejected.ProblemDetails.Status, rejected.RetryAfter?.TotalSeconds));
-            rejected.ProblemDetails.Type = "urn:mine";
-            rejected.HttpContext.Response.Headers["X-Rejected"] = "yes";
-            return ValueTask.CompletedTask;
-        });
+        await using var app = await TestApp.StartAsync(
+            MapOrders,
+            locking => locking.OnRejected = (rejected, _) =>
+            {
+                rejections.Add((rejected.Reason, rejected.ProblemDetails.Status, rejected.RetryAfter?.TotalSeconds));
+                rejected.ProblemDetails.Type = "urn:mine";
+                rejected.HttpContext.Response.Headers["X-Rejected"] = "yes";
+                return ValueTask.CompletedTask;
+            },
+            services => services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = false));
 
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
         {
@@ -161,7 +164,7 @@ public sealed class RejectionTests
                 pipeline.UseExceptionHandler();
                 pipeline.MapGet("/", string () => throw CreateException(kind));
             },
-            services => services.AddLocking().AddProblemDetails());
+            services => services.AddRedisLocksWithTestProvider().AddProblemDetails());
 
         using var response = await app.Http.GetAsync("");
 

@@ -15,9 +15,9 @@ public sealed class WithoutReflectionTests
     public async Task Rejections_keep_their_status_and_extensions_without_JSON_reflection()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => app.MapPost("/", _ => Task.CompletedTask).RequireLock("order").RequireIdempotency(),
+            app => app.MapPost("/", _ => Task.CompletedTask).RequireLock("order").RequireIdempotency(new IdempotencyPolicy { RequireKey = true }),
             services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Clear())
-                .AddEndpointLocking(locking => locking.OnRejected = (rejected, _) =>
+                .AddRedisLocksWithTestProvider(locking => locking.OnRejected = (rejected, _) =>
                 {
                     rejected.ProblemDetails.Extensions["code"] = 7;
                     return ValueTask.CompletedTask;
@@ -47,7 +47,7 @@ public sealed class WithoutReflectionTests
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.MapPost("/", _ => Task.CompletedTask).RequireLock("order"),
-            services => services.ConfigureHttpJsonOptions(configureJson).AddEndpointLocking(locking => locking.OnRejected = (rejected, _) =>
+            services => services.ConfigureHttpJsonOptions(configureJson).AddRedisLocksWithTestProvider(locking => locking.OnRejected = (rejected, _) =>
             {
                 rejected.ProblemDetails.Extensions["traceId"] = "the same in both responses";
                 return ValueTask.CompletedTask;

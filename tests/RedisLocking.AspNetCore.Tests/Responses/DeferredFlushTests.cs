@@ -199,7 +199,7 @@ public sealed class DeferredFlushTests
                 pipeline.UseLocking();
                 pipeline.MapGet("/", context => context.Response.WriteAsJsonAsync("some text")).RequireLock("a");
             },
-            services => services.AddSingleton<TimeProvider>(_time).AddLocking(),
+            services => services.AddSingleton<TimeProvider>(_time).AddRedisLocksWithTestProvider(),
             onKestrel: true);
 
         (await app.Http.GetStringAsync("").WithTestTimeout()).ShouldBe("\"some text\"");

@@ -121,7 +121,7 @@ public sealed class DeferredResponseTests
                     throw new InvalidOperationException("too late");
                 }).RequireLock("a");
             },
-            services => services.AddLocking(),
+            services => services.AddRedisLocksWithTestProvider(),
             onKestrel: true);
 
         (await app.Http.GetStringAsync("")).ShouldBe("some text");
@@ -143,7 +143,7 @@ public sealed class DeferredResponseTests
                         pipeline.UseResponseCompression().UseLocking();
                     pipeline.MapGet("/", ResponseWriters.Handlers["bytes"]).RequireLock("a");
                 },
-                services => services.AddLocking().AddResponseCompression(o => o.MimeTypes = ["application/octet-stream"]),
+                services => services.AddRedisLocksWithTestProvider().AddResponseCompression(o => o.MimeTypes = ["application/octet-stream"]),
                 onKestrel: true);
             using var http = new HttpClient(new HttpClientHandler { AutomaticDecompression = DecompressionMethods.All }) { BaseAddress = app.Address };
 

@@ -15,9 +15,9 @@ internal sealed class ApiProcess : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { MaxConnectionsPerServer = 100 }) { Timeout = TimeSpan.FromMinutes(3) };
 
-    public static async Task<ApiProcess> StartAsync(RedisServer redis, params string[] extraArguments)
+    public static async Task<ApiProcess> StartAsync(RedisServer redis)
     {
-        var command = new Command("dotnet", [AssemblyPath, redis.ConnectionString, .. extraArguments]);
+        var command = new Command("dotnet", [AssemblyPath, redis.ConnectionString]);
         var api = new ApiProcess(ServerProcess.StartInteractive(command));
         var address = await api._process.StandardOutput.ReadLineAsync().WithTestTimeout();
         if (address is null)

@@ -52,6 +52,5 @@ public sealed class BackgroundReleaseTests
     }
 
     private static Task<TestApp> StartAsync(string connectionString, Action<WebApplication> map) =>
-        TestApp.StartAsync(
-            map, services: services => services.AddRedisLocking(connectionString, options => options.OperationDeadline = TimeSpan.FromMinutes(1)));
+        TestApp.StartAsync(map, services: services => services.AddRedisLocksOn(connectionString, operationDeadline: TimeSpan.FromMinutes(1)));
 }

@@ -67,5 +67,5 @@ public sealed class OutageTests
                 return "done";
             }).RequireLock("a");
         },
-        services: services => services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
+        services: services => services.AddRedisLocksOn(redis.ConnectionString, operationDeadline: TimeSpan.FromSeconds(8)));
 }

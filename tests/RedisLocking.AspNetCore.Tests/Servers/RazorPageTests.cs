@@ -24,17 +24,4 @@ public sealed class RazorPageTests(RedisServerFixture redis)
         served.StatusCode.ShouldBe(HttpStatusCode.OK);
         (await served.Content.ReadAsStringAsync()).Trim().ShouldBe(_path.Replace('/', ':'));
     }
-
-    [Fact]
-    public async Task A_page_whose_model_is_locked_does_not_run_without_the_middleware()
-    {
-        await using var api = await ApiProcess.StartAsync(redis.Server, "unlocked");
-
-        // Open the gate, so that the handler would succeed if it ran.
-        await api.Http.PostAsync("open-gate", content: null);
-
-        using var response = await api.Http.GetAsync(_path).WithTestTimeout();
-
-        response.StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
-    }
 }

@@ -10,8 +10,8 @@ namespace RedisLocking.AspNetCore.Tests.Transactions;
 internal static class FencedApp
 {
     /// <summary>
-    /// Starts the application on Kestrel, which returns 500 for an exception. If <paramref name="withMiddleware"/> is true, it calls <c>AddIdempotency</c>,
-    /// <c>UseIdempotency</c> and <c>UseLocking</c> instead of <c>AddRedisLocks</c>.
+    /// Starts the application on Kestrel, which returns 500 for an exception. If <paramref name="withMiddleware"/> is true, it also calls
+    /// <c>UseIdempotency</c> and <c>UseLocking</c>.
     /// </summary>
     public static Task<TestApp> StartAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool withMiddleware = false) =>
         TestApp.StartBareAsync(
@@ -26,11 +26,7 @@ internal static class FencedApp
                 collection.AddSingleton(provider => new RecordedDatabase(((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore));
                 collection.AddSingleton<IFencedWork>(new RecordedFenceAttribute());
                 collection.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
-                if (withMiddleware)
-                    collection.AddIdempotency();
-                else
-                    collection.AddRedisLocksWithTestProvider();
-
+                collection.AddRedisLocksWithTestProvider();
                 services?.Invoke(collection);
             },
             onKestrel: true);

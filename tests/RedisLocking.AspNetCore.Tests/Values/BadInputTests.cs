@@ -9,7 +9,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Verifies that a request without a valid lock name is rejected with an error that never includes the value.</summary>
+/// <summary>
+/// Verifies that, if <see cref="LockPolicies.AcceptAnyValue"/> is false, a request without a valid lock name is rejected with an error that never
+/// includes the value.
+/// </summary>
 [Tier.Unit]
 public sealed class BadInputTests
 {
@@ -166,7 +169,7 @@ public sealed class BadInputTests
                 pipeline.UseLocking();
                 pipeline.MapPost("/", ([Microsoft.AspNetCore.Mvc.FromForm] string name) => name).RequireLock("a:{form:name}");
             },
-            services => services.AddLocking().AddAntiforgery());
+            services => RejectInvalidValues(services.AddRedisLocksWithTestProvider().AddAntiforgery()));
 
         using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([new("name", Secret)]));
 
@@ -191,7 +194,7 @@ public sealed class BadInputTests
         return await new StreamReader(stream).ReadToEndAsync().WithTestTimeout();
     }
 
-    private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, bool onKestrel = false) => TestApp.StartLegacyAsync(
+    private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, bool onKestrel = false) => TestApp.StartAsync(
         app =>
         {
             app.MapPost("/body", () => "").RequireLock("a:{body:user.email}");
@@ -203,5 +206,8 @@ public sealed class BadInputTests
             app.MapGet("/optional/{id?}", () => "").RequireLock("a:{id}");
         },
         locking,
-        onKestrel: onKestrel);
+        RejectInvalidValues,
+        onKestrel);
+
+    private static void RejectInvalidValues(IServiceCollection services) => services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = false);
 }

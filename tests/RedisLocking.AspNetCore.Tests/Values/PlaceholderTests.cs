@@ -131,7 +131,7 @@ public sealed class PlaceholderTests
                 pipeline.UseLocking();
                 pipeline.MapPost("/", EchoAsync).RequireLock("a:{body:id}");
             },
-            services => services.AddLocking());
+            services => services.AddRedisLocksWithTestProvider());
 
         using var response = await app.Http.PostJsonAsync("", """{"id":"7"}""");
 
@@ -163,10 +163,10 @@ public sealed class PlaceholderTests
                     return next(context);
                 });
                 pipeline.UseLocking();
-                pipeline.MapGet("/things/{id}", (ILockLease lease) => lease.Name.Value).RequireLock(usesOptionalRoute ? "unused" : template);
+                pipeline.MapGet("/things/{id}", (string? other, ILockLease lease) => lease.Name.Value).RequireLock(usesOptionalRoute ? "unused" : template);
                 pipeline.MapGet("/maybe/{maybe?}", (ILockLease lease) => lease.Name.Value).RequireLock(usesOptionalRoute ? template : "unused");
             },
-            services => services.AddLocking());
+            services => services.AddRedisLocksWithTestProvider());
         using var response = await send(app.Http);
         response.StatusCode.ShouldBe(HttpStatusCode.OK, await response.Content.ReadAsStringAsync());
         return await response.Content.ReadAsStringAsync();

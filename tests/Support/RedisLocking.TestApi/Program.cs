@@ -3,8 +3,8 @@ using RedisLocking.TestApi;
 using StackExchange.Redis;
 
 // Hosts locked endpoints, so that a test can run multiple application instances.
-//   dotnet RedisLocking.TestApi.dll HOST:PORT [unlocked]
-// With "unlocked", UseLocking isn't called. The program prints its address after startup, and exits when its standard input is closed.
+//   dotnet RedisLocking.TestApi.dll HOST:PORT
+// The program prints its address after startup, and exits when its standard input is closed.
 
 // Connections and replies can be slow on a busy machine.
 var redis = await ConnectionMultiplexer.ConnectAsync($"{args[0]},connectTimeout=60000,asyncTimeout=60000");
@@ -15,14 +15,12 @@ builder.WebHost.UseUrls("http://127.0.0.1:0");
 builder.Services.AddSingleton<IConnectionMultiplexer>(redis);
 builder.Services.AddSingleton<Gate>();
 builder.Services.AddSingleton<ConcurrencyDetector>();
-builder.Services.AddRedisLocking(options => options.OperationDeadline = TimeSpan.FromMinutes(1));
-builder.Services.AddLocking(locking => locking.AddPolicy("patient", new LockPolicy { Wait = TimeSpan.FromMinutes(1) }));
+builder.AddRedisLocks(connectionName: null, options => options.OperationDeadline = TimeSpan.FromMinutes(1));
+builder.Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = TimeSpan.FromMinutes(1) }));
 
 builder.Services.AddRazorPages();
 
 var app = builder.Build();
-if (args is not [_, "unlocked"])
-    app.UseLocking();
 app.MapPost("/gated/{id}", [Locked("gated:{id}")] (Gate gate) => gate.PassAsync());
 app.MapPost("/open-gate", (Gate gate) => gate.Open());
 app.MapPost("/in-turn/{id}", [Locked("in-turn:{id}", Policy = "patient")] (ConcurrencyDetector detector) => detector.CheckAsync());

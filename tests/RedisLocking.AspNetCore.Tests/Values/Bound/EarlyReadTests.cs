@@ -77,9 +77,10 @@ public sealed class EarlyReadTests
     [InlineData("minimal", "{}")]
     [InlineData("action", "{}")]
     [InlineData("action", "{")]
-    public async Task A_missing_value_results_in_400_if_a_constructor_uses_the_lease(string path, string json)
+    public async Task A_missing_value_under_Reject_results_in_400_if_a_constructor_uses_the_lease(string path, string json)
     {
-        await using var app = await TestApp.StartLegacyAsync(MapLeaseUsers, services: AddLeaseUsers);
+        await using var app = await TestApp.StartAsync(
+            MapLeaseUsers, locking => locking.DefaultPolicy = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject }, AddLeaseUsers);
 
         await (await app.Http.PostJsonAsync(path, json)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }

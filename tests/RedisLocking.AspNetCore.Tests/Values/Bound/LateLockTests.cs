@@ -148,7 +148,7 @@ public sealed class LateLockTests
     }
 
     [Fact]
-    public async Task Message_with_the_same_lock_name_runs_under_the_lock_acquired_after_binding()
+    public async Task Message_with_ShareHeld_runs_under_the_lock_acquired_after_binding()
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user, IMessageLocks locks) =>
@@ -162,7 +162,7 @@ public sealed class LateLockTests
     private static Task<TestApp> StartEditAsync(LockedAttribute locked) =>
         TestApp.StartAsync(app => app.MapRazorPages().RequireLock(locked), services: OnlyPages.Add("/Movie"));
 
-    [Locked("{Name}")]
+    [Locked("{Name}", ShareHeld = true)]
     public sealed record Register(string Name);
 
     public sealed class TrimmingController(ILockLease lease) : Controller

@@ -58,7 +58,7 @@ public sealed class MinimalApiTests
     [Fact]
     public async Task Locked_handler_runs_even_if_the_status_code_is_already_an_error()
     {
-        await using var app = await TestApp.StartLegacyAsync(app =>
+        await using var app = await TestApp.StartAsync(app =>
         {
             app.Use((context, next) =>
             {
@@ -67,7 +67,8 @@ public sealed class MinimalApiTests
 
                 return next(context);
             });
-            app.MapPost("/", [Locked("{id}")] (string? id, HttpResponse response) => $"ran with {response.StatusCode}");
+            app.MapPost("/", [Locked("{id}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (string? id, HttpResponse response) =>
+                $"ran with {response.StatusCode}");
         });
 
         (await PostAsync(app, "?id=1")).Body.ShouldBe("ran with 404");
@@ -77,10 +78,10 @@ public sealed class MinimalApiTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Binding_failure_response_identifies_the_missing_placeholder(bool throwOnBadRequest)
+    public async Task Binding_failure_response_under_Reject_identifies_the_missing_placeholder(bool throwOnBadRequest)
     {
-        await using var app = await TestApp.StartLegacyAsync(
-            app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", [Locked("{id}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (int id) => "ran"),
             services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throwOnBadRequest));
 
         var response = await app.Http.PostAsync("", content: null);

@@ -68,8 +68,7 @@ public sealed class BinderTests
 
         await app.Http.PostJsonAsync("controller/body", """{"value":" a"}""");
 
-        // The library runs the converter before model binding, so it acquires both locks together: the converted value, then the raw value.
-        app.Locks.Acquired.ShouldBe(["v:a", "v: a"]);
+        app.Locks.Acquired.ShouldBe(["v:a"]);
     }
 
     [Fact]
@@ -113,8 +112,9 @@ public sealed class BinderTests
     [Fact]
     public async Task Startup_warns_about_a_property_that_the_body_model_lacks()
     {
-        await using var app = await TestApp.StartLegacyAsync(
-            app => app.MapPost("/", (NewUser user) => { }).RequireLock("{body:userName|lower}", "{body:user_name|lower}"),
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", (NewUser user) => { })
+                .RequireLock(new LockedAttribute("{body:userName|lower}", "{body:user_name|lower}") { WhenValueIsMissing = WhenValueIsMissing.Reject }),
             services: services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower));
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("no such property: {body:userName|lower} of /. ");

@@ -7,7 +7,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
-using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
@@ -33,22 +34,21 @@ public sealed class SpellingTests
         (await response.Content.ReadAsStringAsync()).ShouldBe(expectedName);
     }
 
-    // The first expected lock is the canonical name. A second one is the legacy name, which contains the value as it was sent, as before version 0.4.
     [Theory]
     [InlineData("int/7", "7")]
-    [InlineData("int/07", "7", "07")]
+    [InlineData("int/07", "7")]
     [InlineData("text/07", "07")]
-    [InlineData("constraint/07", "7", "07")]
-    [InlineData("guid/5F0C1A523F0E4F6B9D8E0A4B3A3A7C11", Id, "5F0C1A523F0E4F6B9D8E0A4B3A3A7C11")]
-    [InlineData($"guid/%7B{Id}%7D", Id)] // Braces aren't valid in a lock name, so there's no legacy name.
-    [InlineData("decimal/1.50", "1.5", "1.50")]
-    [InlineData("bool/True", "true", "True")]
-    [InlineData("enum/1", "Monday", "1")]
-    [InlineData("instant/2030-01-02T04:00+01:00", "2030-01-02T03%3A00%3A00.0000000Z", "2030-01-02T04%3A00+01%3A00")]
+    [InlineData("constraint/07", "7")]
+    [InlineData("guid/5F0C1A523F0E4F6B9D8E0A4B3A3A7C11", Id)]
+    [InlineData($"guid/%7B{Id}%7D", Id)]
+    [InlineData("decimal/1.50", "1.5")]
+    [InlineData("bool/True", "true")]
+    [InlineData("enum/1", "Monday")]
+    [InlineData("instant/2030-01-02T04:00+01:00", "2030-01-02T03%3A00%3A00.0000000Z")]
     [InlineData("masked/ann@example.com", "ann@example.com")]
-    [InlineData("wrapped/07", "7", "07")]
-    [InlineData("uri/HTTP:%5C%5CA.example", "http%3A%2F%2Fa.example%2F", "HTTP%3A\\\\A.example")]
-    public async Task Request_acquires_the_canonical_name_and_the_legacy_name(string path, params string[] expectedLocks)
+    [InlineData("wrapped/07", "7")]
+    [InlineData("uri/HTTP:%5C%5CA.example", "http%3A%2F%2Fa.example%2F")]
+    public async Task Request_acquires_only_the_canonical_name(string path, string expectedLock)
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -68,22 +68,26 @@ public sealed class SpellingTests
 
         using var response = await app.Http.PostAsync(path, content: null);
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe(expectedLocks[0]);
-        app.Locks.Acquired.ShouldBe(expectedLocks);
+        (await response.Content.ReadAsStringAsync()).ShouldBe(expectedLock);
+        app.Locks.Acquired.ShouldBe([expectedLock]);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Handler_receives_the_canonical_lease_and_both_names_fence_its_transaction()
+    public async Task Spellings_of_an_ID_that_formats_itself_with_braces_exclude_each_other()
     {
-        await using var app = await FencedApp.StartAsync(
-            app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("{id}", [Locked("order:{id}")] (BracedId id) => entered.TrySetResult() ? finish.Task : Task.CompletedTask));
+        var first = app.Http.PostAsync(Id, content: null).GetStatusAsync();
+        await entered.Task.WithTestTimeout();
 
-        // The handler returns the number of parts of its lease. Zero means a single lease, rather than the multi-lock lease for both names.
-        using var response = await app.Http.PostAsync("07", content: null);
+        var second = await app.Http.PostAsync(Id.ToUpperInvariant(), content: null).GetStatusAsync();
+        finish.SetResult();
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe("0");
-        app.GetDatabase().Steps.ShouldBe("begin, guard 7+07, commit");
+        second.ShouldBe(409);
+        (await first).ShouldBe(200);
     }
 
     [Fact]
@@ -106,8 +110,7 @@ public sealed class SpellingTests
 
         (await app.Http.PostJsonAsync("", """{"stay":{"on":"01/02/2030"},"rooms":{"single":"02"}}""")).EnsureSuccessStatusCode();
 
-        // The canonical names come first, followed by the legacy names, which contain the values as they were sent.
-        app.Locks.Acquired.ShouldBe(["2030-02-01", "2", "01%2F02%2F2030", "02"]);
+        app.Locks.Acquired.ShouldBe(["2030-02-01", "2"]);
     }
 
     // The request culture has a decimal comma and groups digits with a period. MVC parses a field that __Invariant lists with the invariant culture.
@@ -201,5 +204,17 @@ public sealed class SpellingTests
             DateOnly.ParseExact(reader.GetString()!, "dd/MM/yyyy", CultureInfo.InvariantCulture);
 
         public override void Write(Utf8JsonWriter writer, DateOnly value, JsonSerializerOptions options) => throw new NotSupportedException();
+    }
+
+    private readonly record struct BracedId(Guid Value)
+    {
+        public static bool TryParse(string text, out BracedId id)
+        {
+            var isValid = Guid.TryParse(text, out var value);
+            id = new BracedId(value);
+            return isValid;
+        }
+
+        public override string ToString() => Value.ToString("B");
     }
 }

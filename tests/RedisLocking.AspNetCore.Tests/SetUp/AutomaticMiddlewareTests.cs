@@ -10,9 +10,9 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.SetUp;
 
-/// <summary>Verifies that <c>AddEndpointLocking</c> requires no middleware calls, and that endpoints are locked in any middleware order.</summary>
+/// <summary>Verifies that <c>AddRedisLocks</c> requires no middleware calls, and that endpoints are locked in any middleware order.</summary>
 [Tier.Unit]
-public sealed class AddEndpointLockingTests
+public sealed class AutomaticMiddlewareTests
 {
     private static string HeldLockName => $"{new LockLeaseAccessor().Lease?.Name}";
 
@@ -152,21 +152,21 @@ public sealed class AddEndpointLockingTests
     [Fact]
     public async Task Only_idempotent_endpoints_require_an_idempotency_store()
     {
-        await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => HeldLockName), RemoveStore);
+        await using var app = await StartWithoutStoreAsync(app => app.MapGet("/", [Locked("a")] () => HeldLockName));
 
         (await app.Http.GetStringAsync("")).ShouldBe("a");
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), RemoveStore)))
-            .Message.ShouldContain("needs an IAnswerStore");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartWithoutStoreAsync(app => app.MapPost("/", [Idempotent] () => ""))))
+            .Message.ShouldContain("has no idempotency store. Register an IAnswerStore");
 
-        static void RemoveStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
+        // The test's provider replaces the Redis provider, so the connection string is never used.
+        static Task<TestApp> StartWithoutStoreAsync(Action<WebApplication> map) => TestApp.StartBareAsync(map, services => services
+            .RemoveAll<IAnswerStore>()
+            .AddRedisLocksWithTestProvider()
+            .Configure<RedisLockOptions>(options => options.ConnectionString = "unused"));
     }
 
     private static Task<TestApp> StartAsync(Action<WebApplication> pipeline, Action<IServiceCollection>? configureServices = null) =>
-        TestApp.StartBareAsync(pipeline, services =>
-        {
-            services.AddEndpointLocking();
-            configureServices?.Invoke(services);
-        });
+        TestApp.StartAsync(pipeline, services: configureServices);
 }
 
 public sealed class FallbackController(ILockLeaseAccessor held) : ControllerBase
