@@ -26,7 +26,7 @@ internal sealed class HandlerMapper(Plan plan, Assembly handlers, CallCounts cal
         app.UseRequestDecompression();
         if (_application.Hosting is Hosting.Blazor)
             app.UseAntiforgery();
-        if (usesLocking && _application.Pipeline is Pipeline.UseLocking or Pipeline.AddRedisLocksAndUseLocking)
+        if (usesLocking && _application.Pipeline is Pipeline.UseLocking)
             app.UseLocking();
         if (_application.HasOpenApi)
             app.MapOpenApi();

@@ -47,10 +47,8 @@ internal sealed class RunningApplication : IAsyncDisposable
             builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory());
 
         List<ServiceDescriptor> registeredBefore = [.. builder.Services];
-        if (usesLocking && plan.Application.UsesAddRedisLocks)
+        if (usesLocking)
             builder.AddRedisLocks().Services.AddInMemoryLocking();
-        else if (usesLocking)
-            builder.Services.AddInMemoryLocking().AddEndpointLocking();
         RegistrationChanges = [.. Registrations.FindChanges(registeredBefore, builder.Services)];
 
         _app = builder.Build();

@@ -36,7 +36,7 @@ internal enum Attachment
     ForBothRoutes,
 }
 
-internal enum Pipeline { AddEndpointLocking, UseLocking, AddRedisLocks, AddRedisLocksAndUseLocking }
+internal enum Pipeline { AutomaticMiddleware, UseLocking }
 
 internal enum Binding
 {
@@ -69,8 +69,6 @@ internal sealed record ApplicationCell(
     Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding, Filtering Filtering, Container Container)
 {
     public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
-
-    public bool UsesAddRedisLocks => Pipeline is Pipeline.AddRedisLocks or Pipeline.AddRedisLocksAndUseLocking;
 
     public bool HasPages => Hosting is Hosting.Pages or Hosting.UseMvcPages;
 

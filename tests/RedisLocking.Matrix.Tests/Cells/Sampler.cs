@@ -66,7 +66,7 @@ internal sealed class Sampler(int seed)
     private IEnumerable<Plan> CreateSideEffectPlans()
     {
         var candidates = Applications.Where(cell =>
-            cell is { UsesAddRedisLocks: true, Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
+            cell is { Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
         {
