@@ -23,7 +23,7 @@ public sealed class GeneratedEndpointTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseTestServer();
         builder.Logging.ClearProviders();
-        builder.Services.AddInMemoryLocking().AddEndpointLocking();
+        builder.AddRedisLocks().Services.AddInMemoryLocking();
         await using var app = builder.Build();
         app.Use((context, next) =>
         {
