@@ -13,8 +13,8 @@ internal static class RecordTimes
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// How long a record is retained after the mark that replaces it was written. Service instances that run an earlier version read only records, so
-    /// this time must exceed the 10 seconds for which clients retry a release by default.
+    /// How long a record is retained after the mark that replaces it was written. This time exceeds the 10 seconds for which clients retry by default.
+    /// Service instances also share such a record to count a lost lease only once.
     /// </summary>
     public static readonly TimeSpan Overlap = TimeSpan.FromSeconds(15);
 }

@@ -50,15 +50,6 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
         CatchUnavailableAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 
-    public async Task<bool> ExistsAsync(string unavailableMessage, CancellationToken cancellationToken)
-    {
-        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), unavailableMessage);
-        return stored is not null;
-    }
-
-    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) =>
-        CatchUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken));
-
     public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl)
     {
         var encrypted = key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json));

@@ -8,10 +8,7 @@ namespace RedisLocking.Server.Leases;
 /// Releases leases idempotently. If a response is lost and a proxy retries the request, the lease has already been released. The retry must still succeed
 /// if the first request found the lease held, so that fact is recorded under the <c>Idempotency-Key</c> before the release.
 /// </summary>
-/// <remarks>
-/// That fact is stored as a <em>mark</em>, which is a small entry without content. A short-lived idempotency record is also written, because service
-/// instances that run an older version don't read marks.
-/// </remarks>
+/// <remarks>That fact is stored as a <em>mark</em>, which is a small entry without content.</remarks>
 internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Releases the lease, even if the client disconnects.</summary>
@@ -27,12 +24,9 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
             if (wasHeld || record is null)
                 return wasHeld;
 
-            // The lease isn't held. If the key has a mark or a record, a previous request with that key found the lease held and released it.
+            // The lease isn't held. If the key has a mark, a previous request with that key found the lease held and released it.
             var unavailableMessage = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
-            var isMarked = await record.IsMarkedAsync(unavailableMessage, context.RequestAborted);
-            if (isMarked)
-                return true;
-            return await record.ExistsAsync(unavailableMessage, context.RequestAborted);
+            return await record.IsMarkedAsync(unavailableMessage, context.RequestAborted);
         }
         catch (LockUnavailableException)
         {
@@ -55,8 +49,8 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
         if (remaining is null)
             return false;
 
-        // Write the mark and the record before the release. Ignore an unavailable store here, because the release is more important than either of them.
-        await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
+        // Write the mark before the release. Ignore an unavailable store here, because the release is more important than the mark.
+        await record.TryMarkAsync(CancellationToken.None);
 
         // The lease was held when the request arrived, so the request succeeds even if the lease has expired since the check.
         await lease.ReleaseAsync(CancellationToken.None);

@@ -76,6 +76,17 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     }
 
     [Fact]
+    public async Task Release_stores_no_record_and_its_retry_succeeds()
+    {
+        var acquired = await _service.Http.PostAsync("/v1/locks/a");
+
+        (await _service.Http.DeleteAsync(acquired.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
+
+        (await GetKeysAsync("idempotency")).ShouldBeEmpty();
+        (await _service.Http.DeleteAsync(acquired.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
+    }
+
+    [Fact]
     [NotOnGarnet]
     public async Task Release_shortens_its_record_even_when_Redis_is_full()
     {
