@@ -47,7 +47,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public Action<LockEvent>? OnReceived { get; set; }
 
-    // The name includes the Redis client's channel prefix for compatibility with instances that run the first release, whose client adds that prefix.
+    // The name includes the Redis client's channel prefix, because instances of version 0.13.0 use that channel.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);
@@ -116,7 +116,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         // Skip messages that are too short, that this instance sent, or that belong to another logical database, because pub/sub spans all databases.
         if (message.Length < ReplicaId.Length || message.StartsWith(_instanceId))
             return;
-        if (ReplicaId.GetDatabase(message) is { } database && database != _connection.Database)
+        if (ReplicaId.GetDatabase(message) != _connection.Database)
             return;
         try
         {

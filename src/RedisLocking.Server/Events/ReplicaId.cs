@@ -7,8 +7,7 @@ namespace RedisLocking.Server.Events;
 /// Creates and reads the 16-byte ID at the start of each message between service instances. The ID identifies the sender and its logical Redis database.
 /// </summary>
 /// <remarks>
-/// The ID is marked as a version 8 (custom layout) <see cref="Guid"/>. That distinguishes it from the random version 4 GUID that instances of the first
-/// release send, which contains no database number. Those instances accept any 16 bytes as an ID.
+/// The ID is marked as a version 8 (custom layout) <see cref="Guid"/>, because an instance of version 0.13.0 reads the database only from such an ID.
 /// </remarks>
 internal static class ReplicaId
 {
@@ -27,7 +26,5 @@ internal static class ReplicaId
         return id;
     }
 
-    /// <summary>Returns the logical database, or null for an instance of the first release, which doesn't send it.</summary>
-    public static int? GetDatabase(ReadOnlySpan<byte> id) =>
-        id[VersionOffset] >> 4 == CustomLayoutVersion ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseOffset..]) : null;
+    public static int GetDatabase(ReadOnlySpan<byte> id) => BinaryPrimitives.ReadInt32BigEndian(id[DatabaseOffset..]);
 }

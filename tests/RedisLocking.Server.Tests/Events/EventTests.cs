@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
@@ -138,23 +139,6 @@ public sealed class EventTests(RedisServerFixture redis)
                 redis.Server, $"Redis:ConnectionString={redis.Server.ConnectionString},defaultDatabase={database}", $"Redis:KeyPrefix={prefix}");
     }
 
-    // In the first release, a message consists of 16 random bytes followed by the events.
-    [Fact]
-    public async Task Events_in_the_format_of_the_first_release_are_received()
-    {
-        var prefix = $"{Guid.NewGuid():N}";
-        await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
-        await using var events = await service.Http.ListenAsync();
-        var channel = $"{prefix}:service:events";
-        await WaitForSubscribersAsync(redis.Server, channel, count: 1);
-
-        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        var message = CreateConflictMessage(senderId: Guid.NewGuid().ToByteArray(), "order:1");
-        await client.GetSubscriber().PublishAsync(RedisChannel.Literal(channel), message);
-
-        (await events.NextAsync(1)).ShouldBe(["refused order:1"]);
-    }
-
     [Fact]
     [Tier.System]
     public async Task Instance_that_started_without_Redis_subscribes_to_events_later()
@@ -180,7 +164,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await WaitForSubscribersAsync(redis.Server, channel, count: 1);
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         var names = Enumerable.Range(0, 400).Select(number => $"order:{number}").ToArray();
-        var senderId = Guid.NewGuid().ToByteArray();
+        var senderId = ReplicaId.Create(database: 0);
         var subscriber = client.GetSubscriber();
 
         await Task.WhenAll(names.Select(name => subscriber.PublishAsync(RedisChannel.Literal(channel), CreateConflictMessage(senderId, name))));

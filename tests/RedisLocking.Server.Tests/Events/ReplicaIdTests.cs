@@ -18,10 +18,7 @@ public sealed class ReplicaIdTests
         ReplicaId.Create(database).ShouldNotBe(id);
     }
 
+    // Without this version, an instance of 0.13.0 would accept the events of every logical database.
     [Fact]
-    public void Random_GUID_has_no_database_number()
-    {
-        for (var attempt = 0; attempt < 1000; attempt++)
-            ReplicaId.GetDatabase(Guid.NewGuid().ToByteArray()).ShouldBeNull();
-    }
+    public void Instance_ID_is_a_version_8_GUID() => new Guid(ReplicaId.Create(database: 1)).Version.ShouldBe(8);
 }
