@@ -31,8 +31,8 @@ internal sealed class RetryCommand
         report.WriteResult(
             new RetryAccepted(name.Value, occurrence, status.Attempts + 1),
             CommandJson.Default.RetryAccepted,
-            () => $"{name}: retry requested for {time}. An instance that hosts the job with AddCronJob starts it within about a minute, "
-                + "unless it runs version 0.7.0 or earlier. For 'redislock run --cron', run the crontab line yourself before the next occurrence. "
+            () => $"{name}: retry requested for {time}. An instance that hosts the job with AddCronJob starts it within about a minute. "
+                + "For 'redislock run --cron', run the crontab line yourself before the next occurrence. "
                 + "With any other scheduler, start that occurrence again.");
         return ExitCodes.Success;
     }

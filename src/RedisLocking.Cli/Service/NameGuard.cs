@@ -8,8 +8,8 @@ namespace RedisLocking.Cli.Service;
 
 /// <summary>
 /// Verifies that a lock name in a URL path reaches the lock service unchanged. A proxy that removes a path prefix can also merge slashes and resolve dot
-/// segments, which would make the request refer to a different lock. The name is therefore also sent in a header, but older versions of the service
-/// ignore that header.
+/// segments, which would make the request refer to a different lock. The name is therefore also sent in a header, but a proxy can remove that header
+/// or change the route.
 /// </summary>
 internal sealed partial class NameGuard(ServiceClient client)
 {
@@ -55,8 +55,7 @@ internal sealed partial class NameGuard(ServiceClient client)
                 return await read(response, problem, token).ConfigureAwait(false);
 
             // If a proxy reduces a name such as "/" to nothing, the response is the list of all locks, which has no name.
-            var isChangedByNormalization = GetProbePath(name) is not null;
-            var nameIfMissing = isChangedByNormalization ? "" : name.Value;
+            var nameIfMissing = IsChangedByNormalization(name) ? "" : name.Value;
             var receivedName = body.Name ?? nameIfMissing;
             if (receivedName == name.Value)
                 return await read(response, problem, token).ConfigureAwait(false);
@@ -67,39 +66,29 @@ internal sealed partial class NameGuard(ServiceClient client)
     }
 
     /// <summary>Verifies a name by reading the job with that name, which has no side effects and always returns the name.</summary>
-    private async Task VerifyNameAsync(LockName name, TimeSpan timeout, CancellationToken cancellationToken)
+    private Task<HttpStatusCode> VerifyNameAsync(LockName name, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var job = new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name));
-        var status = await SendAsync(name, job, timeout, ReadStatusAsync, cancellationToken).ConfigureAwait(false);
-        if (status != HttpStatusCode.NotFound || GetProbePath(name) is not { } probePath)
-            return;
-
-        // Older versions of the service don't support jobs and return 404, so test the proxy with the probe path instead. That path matches a route only
-        // if a proxy normalizes it, in which case the proxy would also change the name.
-        status = await client.SendAsync(name, new HttpRequestMessage(HttpMethod.Get, probePath), timeout, ReadStatusAsync, cancellationToken)
-            .ConfigureAwait(false);
-        if (status == HttpStatusCode.OK)
-            throw CreateNameChangedException($"would receive a different name than '{name}'");
+        return SendAsync(name, job, timeout, ReadStatusAsync, cancellationToken);
 
         Task<HttpStatusCode> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
         {
-            if (ServiceClient.IsTransient(response.StatusCode))
+            // The service returns a status for every job, so its 404 means that the path has left the route.
+            if (problem is { Code: "not-found" } && IsChangedByNormalization(name))
+                throw CreateNameChangedException($"would receive a different name than '{name}'");
+            if (response.StatusCode == HttpStatusCode.NotFound || ServiceClient.IsTransient(response.StatusCode))
                 throw client.CreateResponseException(name, response, problem);
 
             return Task.FromResult(response.StatusCode);
         }
     }
 
-    /// <summary>
-    /// Returns a path that becomes <c>v1/service</c> if a proxy normalizes it in the same way as the name. Returns null unless the name has a dot segment, as
-    /// in <c>a/../b</c>, or an empty segment before its last one, as in <c>a//b</c>.
-    /// </summary>
-    private static string? GetProbePath(LockName name)
+    /// <summary>Returns whether the name has a dot segment, as in <c>a/../b</c>, or an empty segment before its last one, as in <c>a//b</c>.</summary>
+    private static bool IsChangedByNormalization(LockName name)
     {
         var segments = name.Value.Split('/');
-        if (segments.Any(segment => segment is "." or ".."))
-            return "v1/.%2Fservice";
-        return segments.SkipLast(1).Any(segment => segment.Length == 0) ? "v1/%2Fservice" : null;
+        var hasDotSegment = segments.Any(segment => segment is "." or "..");
+        return hasDotSegment || segments.SkipLast(1).Any(segment => segment.Length == 0);
     }
 
     private static async Task<NamedBody?> ReadNamedBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)

@@ -179,10 +179,6 @@ internal sealed class ServiceAcquisition(
         if (isLimitLowered)
             return new AcquireResult.Inconclusive(client.CreateResponseException(request.Name, response, problem));
 
-        // An older service rejects the unknown minHold property with a message that starts like this.
-        var isBodyRejected = response.StatusCode == HttpStatusCode.BadRequest && problem!.Text.StartsWith("The body ", StringComparison.Ordinal);
-        if (isBodyRejected && request.MinHold > TimeSpan.Zero)
-            throw CommandException.Usage($"--min-hold needs a newer lock service than the one at {client.Address}, which responded: {problem!.Text}");
         throw client.CreateResponseException(request.Name, response, problem);
     }
 

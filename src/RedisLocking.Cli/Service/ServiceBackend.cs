@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Cli.Backends;
-using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Cli.Service;
 
@@ -46,9 +45,6 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         {
             { IsSuccessStatusCode: true } => true,
             { StatusCode: HttpStatusCode.Gone } => false,
-            { StatusCode: HttpStatusCode.BadRequest } when LeaseHandleFormat.HasMinHold(new LeaseHandle(handle)) =>
-                throw _client.CreateUnavailableException(
-                    ServiceClient.AnyLock, "has an instance that is too old for --min-hold", new TransientResponseException(retryAfter: null)),
             _ => throw _client.CreateResponseException(ServiceClient.AnyLock, response, problem),
         };
     }

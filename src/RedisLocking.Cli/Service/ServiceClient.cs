@@ -123,9 +123,7 @@ internal sealed class ServiceClient : IDisposable
         return new(name, $"{subject} at {Address} {description.TrimEnd('.')}.", innerException);
     }
 
-    /// <summary>
-    /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.
-    /// </summary>
+    /// <summary>Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends.</summary>
     public LockUnavailableException CreateNoRouteException(LockName name) =>
         CreateUnavailableException(name, "returned 404", new TransientResponseException(retryAfter: null));
 

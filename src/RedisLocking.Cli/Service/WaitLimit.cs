@@ -11,21 +11,12 @@ internal sealed class WaitLimit
     /// <summary>Lowers the limit if the response rejects the given wait. Returns whether the limit was lowered.</summary>
     public bool TryLower(TimeSpan wait, HttpStatusCode status, ProblemBody? problem)
     {
-        if (wait == TimeSpan.Zero || status != HttpStatusCode.BadRequest || problem is null)
+        if (status != HttpStatusCode.BadRequest || problem?.MaxWait is not { } seconds)
+            return false;
+        if (seconds < 0 || seconds >= wait.TotalSeconds)
             return false;
 
-        if (problem.MaxWait is { } seconds && seconds >= 0 && seconds < wait.TotalSeconds)
-        {
-            MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * TimeSpan.MillisecondsPerSecond));
-            return true;
-        }
-
-        // Older services report the limit only in the message. Without a usable limit, try half of the rejected wait.
-        var isWaitRejected = problem.MaxWait is not null || problem.Text.StartsWith("wait ", StringComparison.Ordinal);
-        if (!isWaitRejected)
-            return false;
-
-        MaxWait = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2));
+        MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * TimeSpan.MillisecondsPerSecond));
         return true;
     }
 }

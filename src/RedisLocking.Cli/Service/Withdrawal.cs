@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Values;
 
@@ -12,10 +11,6 @@ namespace RedisLocking.Cli.Service;
 internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
-
-    // The timeout for resending the original request. If the service has just removed the request's idempotency record, the resent request waits for
-    // the lock again.
-    private static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(1);
 
     public async Task WithdrawAsync(AcquireRequest request)
     {
@@ -32,56 +27,15 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
     }
 
-    /// <summary>Tries to withdraw the request. Returns false if its outcome isn't known yet.</summary>
+    /// <summary>Tries to withdraw the request. Returns false if the withdrawal should be sent again.</summary>
     private async Task<bool> TryWithdrawAsync(AcquireRequest request, CancellationToken cancellationToken)
     {
         var status = await client.CallAsync(
             request.Lock.Name, request.ToWithdrawal(), timeout, (response, _, _) => Task.FromResult(response.StatusCode),
             cancellationToken).ConfigureAwait(false);
-        if (status == HttpStatusCode.Conflict || ServiceClient.IsTransient(status))
-            return false;
-        if (status == HttpStatusCode.NoContent)
-            return true;
 
-        return await TryWithdrawByResendingAsync(request, cancellationToken).ConfigureAwait(false);
+        // The service returns 409 while the request is in progress, and some proxies return 404 while no service instance is ready.
+        var shouldRetry = status is HttpStatusCode.Conflict or HttpStatusCode.NotFound || ServiceClient.IsTransient(status);
+        return !shouldRetry;
     }
-
-    /// <summary>Finds and releases the lease by resending the request, because older versions of the service don't support withdrawals.</summary>
-    private async Task<bool> TryWithdrawByResendingAsync(AcquireRequest request, CancellationToken cancellationToken)
-    {
-        // First, send the same idempotency key with a wait of zero, so that the service responds immediately. If the service has a record of the original
-        // request with a different body, it reports a mismatch, and the original request must be resent to get its lease.
-        var probe = request with { Lock = request.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
-        var outcome = await SendAsync(probe, timeout, cancellationToken).ConfigureAwait(false);
-        if (outcome.ProblemCode == "idempotency-mismatch")
-        {
-            try
-            {
-                outcome = await SendAsync(request, Durations.Min(timeout, ResendTimeout), cancellationToken).ConfigureAwait(false);
-            }
-            catch (LockUnavailableException failure) when (RetryPolicy.IsTimeout(failure))
-            {
-                return false;
-            }
-        }
-
-        if (outcome.Handle is not null)
-            await client.TryReleaseAsync(request.Lock.Name, outcome.Handle, timeout).ConfigureAwait(false);
-        return outcome.ProblemCode != "request-in-progress";
-    }
-
-    private Task<Outcome> SendAsync(AcquireRequest request, TimeSpan requestTimeout, CancellationToken cancellationToken) =>
-        client.CallAsync(request.Lock.Name, request.ToMessage(), requestTimeout, ReadAsync, cancellationToken);
-
-    private static async Task<Outcome> ReadAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
-    {
-        if (problem is not null)
-            return new Outcome(Handle: null, problem.Code);
-
-        var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancellationToken).ConfigureAwait(false);
-        return new Outcome(body?.Lease, ProblemCode: null);
-    }
-
-    /// <summary>Represents the response to an acquire request: the handle of the lease, or the code of the problem.</summary>
-    private sealed record Outcome(string? Handle, string? ProblemCode);
 }

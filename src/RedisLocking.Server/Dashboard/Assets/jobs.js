@@ -15,7 +15,7 @@ const columns = [
 ];
 const failedFirst = ["abandoned", "unknown", "retrying", "running", "succeeded", "not-started"];
 const maxRows = 1_000;
-const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute, unless it runs version 0.7.0 or earlier. "
+const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute. "
   + "For redislock run --cron, run the crontab line yourself before the next occurrence. With any other scheduler, start that occurrence again.";
 
 export function openJobs(route, { isAdministrator, refresh }) {

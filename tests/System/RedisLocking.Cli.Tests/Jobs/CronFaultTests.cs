@@ -76,17 +76,15 @@ public sealed class CronFaultTests
         TimeProvider.System.GetElapsedTime(requestTimestamps[0], requestTimestamps[1]).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.9));
     }
 
-    [Theory]
-    [InlineData(false, "Check the clocks and the time zone.")]
-    [InlineData(true, "does not support jobs")]
-    public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isServiceOutdated, string expectedError)
+    [Fact]
+    public async Task Wrong_date_is_rejected_before_acquiring_the_lock()
     {
-        await using var service = new ScriptedService(_ => isServiceOutdated ? new Response(404) : CreateStatusResponse(_due.AddDays(-1)));
+        await using var service = new ScriptedService(_ => CreateStatusResponse(_due.AddDays(-1)));
 
         var result = await RunAsync(service);
 
         result.ExitCode.ShouldBe(ExitStatus.Usage);
-        result.Error.ShouldContain(expectedError);
+        result.Error.ShouldContain("Check the clocks and the time zone.");
         service.Requests.ShouldHaveSingleItem();
     }
 

@@ -26,18 +26,4 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
         Task<Redislock.Result> RunAsync(params string[] arguments) =>
             overService ? service.Server.RunAsync(arguments) : Redislock.RunAsync(redis.Server, arguments);
     }
-
-    [Fact]
-    public async Task Min_hold_fails_with_a_service_that_does_not_support_it()
-    {
-        await using var old = new ScriptedService(
-            _ => ScriptedService.Problem(400, "bad-request", "The body must be an object with ttl, wait, owner, mode or permits."));
-        await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = old.Address }, "run", "--key", "job", "--min-hold", "1m", "--", "echo", "ran");
-
-        var result = await run.WaitForExitAsync();
-
-        result.ExitCode.ShouldBe(ExitStatus.Usage);
-        result.Output.ShouldBe("");
-        result.Error.ShouldContain("--min-hold needs a newer lock service");
-    }
 }

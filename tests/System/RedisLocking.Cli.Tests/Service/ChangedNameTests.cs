@@ -7,7 +7,7 @@ using static RedisLocking.Cli.Tests.Driving.ScriptedService;
 
 namespace RedisLocking.Cli.Tests.Service;
 
-/// <summary>Tests a proxy that rewrites the lock name in the path, with a service version that doesn't restore it.</summary>
+/// <summary>Tests a proxy that rewrites the lock name in the path, and removes the header from which the service would restore it.</summary>
 public sealed class ChangedNameTests
 {
     private static readonly string[] Commands = ["acquire", "campaign", "status", "break", "job"];
@@ -16,27 +16,21 @@ public sealed class ChangedNameTests
     [
         .. from command in Commands
            from name in (string[])["https://example.com/a", "a/../b"]
-           from hasJobs in (bool[])[true, false]
-           select (command, name, hasJobs),
+           from leavesRoute in (bool[])[true, false]
+           select (command, name, leavesRoute),
     ];
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task Commands_do_not_affect_the_lock_with_the_rewritten_name(string command, string name, bool hasJobs)
+    public async Task Commands_do_not_affect_the_lock_with_the_rewritten_name(string command, string name, bool leavesRoute)
     {
-        await using var service = new ScriptedService(request => request.Path switch
-        {
-            _ when request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) && hasJobs => new Response(200, """{"name":"b"}"""),
-            _ when request.Path.EndsWith("service", StringComparison.Ordinal) => new Response(200, """{"version":"0.1.0"}"""),
-            _ => Problem(404, "not-found"),
-        });
+        await using var service = new ScriptedService(_ => leavesRoute ? Problem(404, "not-found") : new Response(200, """{"name":"b"}"""));
 
         var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, name));
 
         failure.ExitCode.ShouldBe(ExitStatus.Usage);
         failure.Message.ShouldContain("a proxy changes the path", Case.Sensitive);
-        service.Requests.Count.ShouldBe(hasJobs ? 1 : 2);
-        service.Requests.ShouldAllBe(request => request.Method == "GET");
+        service.Requests.ShouldHaveSingleItem().Method.ShouldBe("GET");
     }
 
     [Theory]
@@ -62,14 +56,13 @@ public sealed class ChangedNameTests
     }
 
     [Fact]
-    public async Task Service_without_jobs_accepts_any_name_when_no_proxy_rewrites_it()
+    public async Task Name_that_cannot_be_verified_is_not_used()
     {
-        var acquired = Acquired with { Body = Acquired.Body.Replace("job", "a//b", StringComparison.Ordinal) };
-        await using var service = new ScriptedService(request => request.Method == "GET" ? Problem(404, "not-found") : acquired);
+        await using var service = new ScriptedService(_ => new Response(404));
 
-        await RunAsync(service, "acquire", "a//b");
+        await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(service, "break", "a//b"));
 
-        service.Requests.Select(request => request.Path).ShouldBe(["/v1/jobs/a%2F%2Fb", "/v1/%2Fservice", "/v1/locks/a%2F%2Fb"]);
+        service.Requests.Select(request => request.Path).ShouldBe(["/v1/jobs/a%2F%2Fb"]);
     }
 
     private static async Task RunAsync(ScriptedService service, string command, LockName name)

@@ -1,5 +1,4 @@
 using RedisLocking.Cli.Backends;
-using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Service;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.TestSupport;
@@ -96,18 +95,16 @@ public sealed class RetryTests
     }
 
     [Theory]
-    [InlineData(",\"maxWait\":12.5", "12500ms", 2)]
-    [InlineData(",\"maxWait\":0", "0ms", 2)]
-    [InlineData("", "7s", 4)]
-    [InlineData("", "0ms", 7)]
-    public async Task Client_adapts_to_the_maximum_wait_of_the_service(string extraProperties, string acceptedWait, int requestCount)
+    [InlineData(",\"maxWait\":12.5", "12500ms")]
+    [InlineData(",\"maxWait\":0", "0ms")]
+    public async Task Client_adapts_to_the_maximum_wait_of_the_service(string extraProperties, string acceptedWait)
     {
         var rejection = Problem(400, "bad-request", "wait must be from 0s to 12.5s.", extraProperties);
         await using var service = new ScriptedService(request => request.Wait == acceptedWait ? Acquired : rejection);
 
         (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
 
-        service.Requests.Count.ShouldBe(requestCount);
+        service.Requests.Count.ShouldBe(2);
     }
 
     [Fact]
@@ -132,17 +129,15 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public async Task Cancellation_releases_an_in_flight_lease_on_a_service_without_withdrawals()
+    public async Task Cancellation_retries_the_withdrawal_until_the_service_confirms_it()
     {
         using var cancellation = new CancellationTokenSource();
-        await using var service = new ScriptedService(request => request switch
+        await using var service = new ScriptedService(request => request.Number switch
         {
-            { Number: 1 } => null,
-            { Path: "/v1/request" } => Problem(404, "not-found"),
-            { Method: "DELETE" } => new Response(204),
-            { Wait: "0ms" } => Problem(422, "idempotency-mismatch"),
-            { Number: 4 } => Problem(409, "request-in-progress"),
-            _ => Acquired,
+            1 => null,
+            2 => new Response(404),
+            3 => Problem(409, "request-in-progress"),
+            _ => new Response(204),
         });
         await using var backend = CreateBackend(service, timeoutSeconds: 30);
         var acquiring = backend.AcquireAsync(InfiniteWaitRequest, cancellation.Token);
@@ -151,8 +146,8 @@ public sealed class RetryTests
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(acquiring.WithTestTimeout());
-        service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
-        service.Requests.SkipLast(1).DistinctBy(sent => sent.Key).ShouldHaveSingleItem();
+        service.Requests.Skip(1).Select(sent => sent.Path).ShouldBe(["/v1/request", "/v1/request", "/v1/request"]);
+        service.Requests.DistinctBy(sent => sent.Key).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -190,26 +185,6 @@ public sealed class RetryTests
         (await backend.ReleaseAsync(Handle, CancellationToken.None).WithTestTimeout()).ShouldBe(wasHeld);
 
         service.Requests.Select(sent => sent.Key).Distinct().ShouldHaveSingleItem().ShouldNotBeNull();
-    }
-
-    [Fact]
-    public async Task Release_with_a_min_hold_is_retried_until_an_instance_can_read_its_handle()
-    {
-        await using var redis = await RedisServer.StartAsync();
-        await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
-        await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
-        var handle = await lease.DetachAsync();
-        await using var service = new ScriptedService(request => request.Number == 3 ? new Response(204) : Problem(400, "bad-request"));
-        await using var backend = CreateBackend(service, timeoutSeconds: 30);
-
-        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
-
-        // The release of a handle that is really invalid isn't retried.
-        var truncatedHandle = handle.Value[..^4];
-        var failure = await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(truncatedHandle, CancellationToken.None));
-        failure.ExitCode.ShouldBe(ExitStatus.Usage);
-        service.Requests.Count.ShouldBe(4);
     }
 
     [Fact]
