@@ -4,7 +4,6 @@ A request is open until the service has told its outcome. An open request is rep
 grant whose answer was lost is found again, and is either used or withdrawn.
 """
 
-import contextlib
 import re
 import time
 import uuid
@@ -26,9 +25,6 @@ _SHORT_WAIT = 1.0
 _MAX_WITHDRAWAL_DELAY = 0.5
 
 _MAX_RETRY_DELAY = 2.0
-
-# A request that is repeated only to find its grant waits anew if its record has just been removed.
-_LONGEST_REPETITION = 1.0
 
 
 @dataclass(frozen=True)
@@ -72,7 +68,7 @@ class Acquisition:
         backoff = Backoff(_MAX_WITHDRAWAL_DELAY)
         while True:
             for request in list(self._open):
-                self._give_back(request, deadline - time.monotonic())
+                self._give_back(request)
             if not self._open or time.monotonic() >= deadline:
                 return
             time.sleep(max(min(backoff.next_delay(), deadline - time.monotonic()), 0))
@@ -109,7 +105,7 @@ class Acquisition:
     def _attempt(self) -> Grant | None:
         """Returns None if somebody else holds the lock."""
         for request in list(self._open):
-            if grant := self._follow_up(request, self._terms, self._service.timeout, self._stop):
+            if grant := self._follow_up(request):
                 return self._confirm(request, grant)
 
         # A request that is still in progress may have died with its server, so a new one asks beside it.
@@ -119,7 +115,7 @@ class Acquisition:
         answer = self._service.acquire(
             self._terms, request.key, request.wait, request.wait + self._service.timeout, self._stop
         )
-        if answer.status == 400 and (limit := answer.max_wait()) is not None and limit < request.wait:
+        if answer.status == 400 and (limit := answer.number("maxWait")) is not None and limit < request.wait:
             self._open.remove(request)
             self._service.max_wait = int(limit * 1000) / 1000
             return self._attempt()
@@ -132,7 +128,7 @@ class Acquisition:
             self._doubts_name = False
         return None
 
-    def _follow_up(self, request: _Request, probe: Terms, timeout: float, stop: Stop) -> Grant | None:
+    def _follow_up(self, request: _Request) -> Grant | None:
         """Asks for the outcome of an open request.
 
         If the service has no record of the key, the same body would start the whole wait again. So the key is first
@@ -140,9 +136,9 @@ class Acquisition:
         """
         if request.grant:
             return request.grant
-        answer = self._service.acquire(probe, request.key, 0, self._service.timeout, stop)
+        answer = self._service.acquire(self._terms, request.key, 0, self._service.timeout, self._stop)
         if answer.problem == "idempotency-mismatch":
-            answer = self._service.acquire(self._terms, request.key, request.wait, timeout, stop)
+            answer = self._service.acquire(self._terms, request.key, request.wait, self._service.timeout, self._stop)
         return self._record(request, answer)
 
     def _record(self, request: _Request, answer: Answer) -> Grant | None:
@@ -170,7 +166,7 @@ class Acquisition:
         """Makes sure that the block begins with one lease, of the right lock, and with most of its TTL."""
         self._check_name(grant.name)
         for other in [one for one in self._open if one is not request]:
-            self._give_back(other, patience=0)
+            self._give_back(other)
 
         # The TTL began at an unknown moment of the wait, so after a long one only a renewal tells what is left.
         if grant.expiry.until_renewal() <= 0:
@@ -201,20 +197,14 @@ class Acquisition:
             "Configure the proxy to forward the path unchanged."
         )
 
-    def _give_back(self, request: _Request, patience: float) -> None:
-        with contextlib.suppress(TransientError, LockUsageError):
-            if self._service.withdraw(request.key):
-                self._open.remove(request)
-            else:
-                self._give_back_by_repetition(request, patience)
-
-    def _give_back_by_repetition(self, request: _Request, patience: float) -> None:
-        """The released versions of the service have no withdrawals."""
-        # If the request never arrived, the probe takes the lock, which must not stay taken for work that never ran.
-        probe = replace(self._terms, min_hold=None)
-        if grant := self._follow_up(request, probe, min(self._service.timeout, _LONGEST_REPETITION), Stop()):
-            self._service.release(self._terms.name, grant.handle, patience)
-            self._open.remove(request)
+    def _give_back(self, request: _Request) -> None:
+        try:
+            self._service.withdraw(request.key)
+        except TransientError:
+            return
+        except LockUsageError:
+            pass  # A retry can't succeed. If the request acquired a lease, that lease expires.
+        self._open.remove(request)
 
     def _pause_after_conflict(self) -> float:
         """No pause is needed if the next request waits in the service."""

@@ -2,7 +2,6 @@
 
 import json
 import math
-import re
 from typing import Any
 
 from ._expiry import Expiry, Stopwatch
@@ -41,12 +40,6 @@ class Answer:
     def expiry(self, ttl: float) -> Expiry | None:
         expires_in = self.number("expiresIn")
         return None if expires_in is None else Expiry(self._sent, expires_in, ttl)
-
-    def max_wait(self) -> float | None:
-        """The service's limit, if it refused a longer wait. Older servers name it only in the text."""
-        named = re.match(r"wait must be from 0s to (\d+(?:[.,]\d+)?)s", self.text("detail"))
-        limit = self.number("maxWait")
-        return float(named[1].replace(",", ".")) if limit is None and named else limit
 
     def describe(self) -> str:
         """Quotes only the lock service. The error page of a proxy may repeat the path, and so the handle."""

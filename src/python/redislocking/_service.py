@@ -29,12 +29,11 @@ class Service:
         body = json.dumps(terms.body(wait)).encode()
         return self._call("POST", f"/v1/locks/{terms.encoded_name}", headers, body, timeout, stop)
 
-    def withdraw(self, key: str) -> bool:
-        """Makes sure that a request holds nothing. Returns False if the service has no withdrawals."""
+    def withdraw(self, key: str) -> None:
+        """Makes sure that a request holds nothing."""
         answer = self._call("DELETE", "/v1/request", {"Idempotency-Key": key}, None, self.timeout, Stop())
-        if answer.status in (408, 409, 429) or answer.status >= 500:
+        if answer.status != 204:
             self.reject(answer)
-        return answer.status == 204
 
     def echo_name(self, terms: Terms, stop: Stop) -> str:
         """The name as the service gets it, or nothing. To read the job with this name changes nothing."""

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Answer } from "./answer.js";
 import { Backoff } from "./backoff.js";
-import { isFailedRequest, LockConflictError, LockUnavailableError, LockUsageError, TransientError, warn } from "./errors.js";
+import { LockConflictError, LockUnavailableError, LockUsageError, TransientError, warn } from "./errors.js";
 import type { Grant, Service } from "./service.js";
 import { sleep } from "./sleep.js";
 import type { Terms } from "./terms.js";
@@ -13,9 +13,6 @@ const shortWaitMs = 1000;
 const maxWithdrawalDelayMs = 500;
 
 const maxRetryDelayMs = 2000;
-
-/** A request that is repeated only to find its grant waits anew if its record has just been removed. */
-const longestRepetitionMs = 1000;
 
 /** How long a caller keeps its socket while other callers of the process need one. */
 export interface Stay {
@@ -105,7 +102,7 @@ export class Acquisition {
   async #attempt(): Promise<Grant | undefined> {
     const { service, terms, signal } = this;
     for (const request of this.#open) {
-      const grant = await this.#followUp(request, terms, service.timeoutMs, signal);
+      const grant = await this.#followUp(request);
       if (grant) return this.#confirm(request, grant);
     }
 
@@ -135,12 +132,12 @@ export class Acquisition {
    * If the service has no record of the key, the same body would start the whole wait again. So the key is first
    * sent without a wait. The service refuses that as a mismatch exactly if it has a record of the first body.
    */
-  async #followUp(request: Request, probe: Terms, timeoutMs: number, signal?: AbortSignal): Promise<Grant | undefined> {
+  async #followUp(request: Request): Promise<Grant | undefined> {
     if (request.grant) return request.grant;
-    const { service, terms } = this;
-    let answer = await service.acquire(probe, request.key, 0, service.timeoutMs, signal);
+    const { service, terms, signal } = this;
+    let answer = await service.acquire(terms, request.key, 0, service.timeoutMs, signal);
     if (answer.problem === "idempotency-mismatch") {
-      answer = await service.acquire(terms, request.key, request.waitMs, timeoutMs, signal);
+      answer = await service.acquire(terms, request.key, request.waitMs, service.timeoutMs, signal);
     }
     return this.#record(request, answer);
   }
@@ -175,7 +172,7 @@ export class Acquisition {
       throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: its fencing token exceeds Number.MAX_SAFE_INTEGER.`);
     }
     for (const other of this.#open) {
-      if (other !== request) await this.#giveBack(other, 0);
+      if (other !== request) await this.#giveBack(other);
     }
 
     // The TTL began at an unknown moment of the wait, so after a long one only a renewal tells what is left.
@@ -209,28 +206,20 @@ export class Acquisition {
     const deadline = performance.now() + patienceMs;
     const backoff = new Backoff(maxWithdrawalDelayMs);
     while (true) {
-      for (const request of this.#open) await this.#giveBack(request, deadline - performance.now());
+      for (const request of this.#open) await this.#giveBack(request);
       if (this.#open.size === 0 || performance.now() >= deadline) return;
       await sleep(Math.max(Math.min(backoff.nextDelayMs(), deadline - performance.now()), 0));
     }
   }
 
-  async #giveBack(request: Request, patienceMs: number): Promise<void> {
+  async #giveBack(request: Request): Promise<void> {
     try {
-      if (await this.service.withdraw(request.key)) this.#open.delete(request);
-      else await this.#giveBackByRepetition(request, patienceMs);
+      await this.service.withdraw(request.key);
     } catch (error) {
-      if (!isFailedRequest(error)) throw error;
+      if (error instanceof TransientError) return;
+      // After a usage error, a retry can't succeed. If the request acquired a lease, that lease expires.
+      if (!(error instanceof LockUsageError)) throw error;
     }
-  }
-
-  /** The released versions of the service have no withdrawals. */
-  async #giveBackByRepetition(request: Request, patienceMs: number): Promise<void> {
-    // If the request never arrived, the probe takes the lock, which must not stay taken for work that never ran.
-    const probe = this.terms.withoutMinHold();
-    const grant = await this.#followUp(request, probe, Math.min(this.service.timeoutMs, longestRepetitionMs));
-    if (!grant) return;
-    await this.service.release(this.terms, grant, patienceMs);
     this.#open.delete(request);
   }
 

@@ -24,10 +24,9 @@ export class Answer {
     return type.startsWith(problemPrefix) ? type.slice(problemPrefix.length) : "";
   }
 
-  /** The service's limit, if it refused a longer wait. Older servers name it only in the text. */
+  /** The service's limit, if it refused a longer wait. */
   get maxWaitMs(): number | undefined {
-    const named = /^wait must be from 0s to (\d+(?:[.,]\d+)?)s/.exec(this.text("detail"))?.[1];
-    const seconds = this.number("maxWait") ?? (named === undefined ? undefined : Number(named.replace(",", ".")));
+    const seconds = this.number("maxWait");
     return seconds === undefined ? undefined : Math.floor(seconds * 1000);
   }
 

@@ -33,12 +33,11 @@ export class Service {
     return this.endpoint.send({ method: "POST", ...call, timeoutMs, signal });
   }
 
-  /** Makes sure that a request holds nothing. Returns false if the service has no withdrawals. */
-  async withdraw(key: string): Promise<boolean> {
+  /** Makes sure that a request holds nothing. */
+  async withdraw(key: string): Promise<void> {
     const call = { path: "/v1/request", idempotencyKey: key, timeoutMs: this.timeoutMs };
     const answer = await this.endpoint.send({ method: "DELETE", ...call });
-    if ([408, 409, 429].includes(answer.status) || answer.status >= 500) throw this.failureOf(answer);
-    return answer.status === 204;
+    if (answer.status !== 204) throw this.failureOf(answer);
   }
 
   /** The name as the service gets it, or nothing. To read the job with this name changes nothing. */

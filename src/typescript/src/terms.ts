@@ -31,7 +31,6 @@ export class Terms {
   readonly ttlMs: number;
   readonly waitMs: number;
   readonly #members: object;
-  readonly #options: LockOptions;
 
   constructor(
     readonly name: string,
@@ -47,7 +46,6 @@ export class Terms {
     this.waitMs = milliseconds("waitMs", waitMs);
     const minHold = minHoldMs === undefined ? undefined : duration(milliseconds("minHoldMs", minHoldMs));
     this.#members = { ttl: duration(ttlMs), owner, mode, permits, minHold };
-    this.#options = { ttlMs, waitMs, owner, mode, permits };
   }
 
   /** The lock, for messages. */
@@ -58,10 +56,6 @@ export class Terms {
   /** Whether a proxy that takes a base path off may change the name. */
   get hasFragileName(): boolean {
     return fragile.test(this.name);
-  }
-
-  withoutMinHold(): Terms {
-    return new Terms(this.name, this.#options);
   }
 
   body(waitMs: number): object {

@@ -88,8 +88,7 @@ class Proxy(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.service_port = service_port
-        # The released versions read no name from a header, and have no route for withdrawals.
-        self.imitates_older_service = False
+        self.removes_name_header = False
         self.passes_hang_ups = True
         self._tls: ssl.SSLContext | None = None
         self._requests: list[Request] = []
@@ -176,13 +175,12 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _forward(self, body: bytes) -> Reply | None:
         passed = ("Authorization", "Content-Type", "Idempotency-Key", "RedisLocking-Name")
-        path, headers = self.path, {name: self.headers[name] for name in passed if self.headers[name]}
-        if self.server.imitates_older_service:
-            path = path.replace("/v1/request", "/v1/unknown")
+        headers = {name: self.headers[name] for name in passed if self.headers[name]}
+        if self.server.removes_name_header:
             headers.pop("RedisLocking-Name", None)
         service = http.client.HTTPConnection("127.0.0.1", self.server.service_port, timeout=PATIENCE)
         with contextlib.closing(service), contextlib.suppress(OSError, http.client.HTTPException):
-            service.request(self.command, path, body, headers)
+            service.request(self.command, self.path, body, headers)
             if (
                 not self.server.passes_hang_ups
                 or service.sock in select.select([service.sock, self.connection], [], [])[0]

@@ -7,7 +7,7 @@ import pytest
 
 from conftest import Hold
 from holders import Outcome
-from proxy import Delay, Proxy, answer, edit_answer, lose_answer, lose_request
+from proxy import Delay, Proxy, answer, lose_answer, lose_request
 from servers import PATIENCE, Service, eventually
 
 
@@ -94,18 +94,15 @@ def test_a_grant_that_arrives_after_its_ttl_starts_no_work(
 
 
 @pytest.mark.settings("Service:MaxWait=500ms")
-@pytest.mark.parametrize("is_named", [True, False], ids=["maxWait", "older server"])
-def test_a_wait_above_the_limit_is_split(hold: Hold, proxy: Proxy, service: Service, name: str, is_named: bool) -> None:
+def test_a_wait_above_the_limit_is_split(hold: Hold, proxy: Proxy, service: Service, name: str) -> None:
     other = service.take(name)
-    if not is_named:
-        proxy.spoil_all("POST", edit_answer(lambda body: body.pop("maxWait", None)))
     waiter = hold(wait=3600)
     eventually(lambda: sum(one.status == 409 for one in proxy.seen("POST")) >= 3, "three waits ended")
 
     service.release(other)
 
     assert waiter.run() == Outcome.DONE
-    assert not is_named or sum(one.status == 400 for one in proxy.seen("POST")) == 1
+    assert sum(one.status == 400 for one in proxy.seen("POST")) == 1
 
 
 @pytest.mark.settings("Service:MaxWait=0s")

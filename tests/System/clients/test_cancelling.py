@@ -1,16 +1,13 @@
 """A wait is cancelled. Each case runs against every client."""
 
-import json
 import signal
 
 import pytest
 
 from conftest import Hold
 from holders import Outcome
-from proxy import Delay, Proxy, Reply, Request, stay_silent
+from proxy import Delay, Proxy, Reply, stay_silent
 from servers import PATIENCE, Service, eventually
-
-with_both_services = pytest.mark.parametrize("is_older", [False, True], ids=["current service", "older service"])
 
 
 def test_a_cancelled_waiter_leaves_the_queue(hold: Hold, service: Service, name: str) -> None:
@@ -26,14 +23,12 @@ def test_a_cancelled_waiter_leaves_the_queue(hold: Hold, service: Service, name:
     assert not service.find(name)
 
 
-@with_both_services
 @pytest.mark.parametrize("wait", [0, 30])
 def test_a_cancellation_frees_a_grant_that_is_on_its_way(
-    hold: Hold, proxy: Proxy, service: Service, name: str, wait: float, is_older: bool
+    hold: Hold, proxy: Proxy, service: Service, name: str, wait: float
 ) -> None:
-    proxy.imitates_older_service = is_older
     proxy.spoil("POST", delay := Delay())
-    waiter = hold(wait=wait, min_hold=0 if is_older else 300)
+    waiter = hold(wait=wait, min_hold=300)
     assert delay.is_answered.wait(PATIENCE)
 
     waiter.send(signal.SIGTERM)
@@ -42,11 +37,9 @@ def test_a_cancellation_frees_a_grant_that_is_on_its_way(
     assert not service.find(name)
 
 
-@with_both_services
 def test_a_cancelled_request_that_never_arrived_does_not_keep_the_lock_for_its_least_time(
-    hold: Hold, proxy: Proxy, service: Service, name: str, is_older: bool
+    hold: Hold, proxy: Proxy, service: Service, name: str
 ) -> None:
-    proxy.imitates_older_service = is_older
     proxy.spoil("POST", stay_silent)
     waiter = hold(wait=30, min_hold=300)
     eventually(lambda: proxy.seen("POST"), "the request was sent")
@@ -75,20 +68,15 @@ def test_a_cancelled_waiter_that_the_service_still_sees_neither_asks_again_nor_k
     assert not service.find(name)
 
 
-def test_a_repetition_that_waits_anew_at_an_older_service_is_given_up(
+def test_a_withdrawal_is_retried_after_a_404_from_a_proxy(
     hold: Hold, proxy: Proxy, service: Service, name: str
 ) -> None:
-    def answer_just_before_the_record_goes(_: Request) -> Reply:
-        problem = json.dumps({"type": "urn:redislocking:problem:idempotency-mismatch"}).encode()
-        return Reply(422, {"Content-Type": "application/problem+json"}, problem)
-
-    proxy.imitates_older_service = True
-    proxy.spoil("POST", stay_silent, answer_just_before_the_record_goes)
-    service.take(name)
-    waiter = hold(wait=300, min_hold=300)
-    eventually(lambda: proxy.seen("POST"), "the request was sent")
+    proxy.spoil("POST", delay := Delay())
+    proxy.spoil("DELETE", lambda _: Reply(404, {}, b""))
+    waiter = hold(wait=30, min_hold=300)
+    assert delay.is_answered.wait(PATIENCE)
 
     waiter.send(signal.SIGTERM)
 
     assert waiter.refusal() == Outcome.CANCELLED
-    assert [request.body["wait"] == "0ms" for request in proxy.seen("POST")[:4]] == [False, True, False, True]
+    assert not service.find(name)

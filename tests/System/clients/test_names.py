@@ -43,10 +43,10 @@ def test_a_name_that_leaves_the_route_is_a_mistake_and_no_outage(hold: Hold, ngi
 
 
 @pytest.mark.parametrize("is_held", [False, True], ids=["the other lock is free", "the other lock is held"])
-def test_a_name_that_an_older_service_gets_changed_is_a_mistake(
+def test_a_changed_name_is_rejected_if_a_proxy_removes_the_name_header(
     hold: Hold, nginx: Nginx, proxy: Proxy, service: Service, name: str, is_held: bool
 ) -> None:
-    proxy.imitates_older_service = True
+    proxy.removes_name_header = True
     if is_held:
         service.take(name)
 
@@ -57,15 +57,17 @@ def test_a_name_that_an_older_service_gets_changed_is_a_mistake(
     assert bool(service.find(name)) == is_held
 
 
-@pytest.mark.parametrize("is_older", [False, True], ids=["current service", "older service"])
-def test_the_tool_breaks_no_other_lock(nginx: Nginx, proxy: Proxy, service: Service, name: str, is_older: bool) -> None:
-    proxy.imitates_older_service = is_older
+@pytest.mark.parametrize("removes_header", [False, True], ids=["with the name header", "without it"])
+def test_the_tool_breaks_no_other_lock(
+    nginx: Nginx, proxy: Proxy, service: Service, name: str, removes_header: bool
+) -> None:
+    proxy.removes_name_header = removes_header
     service.take(name)
     service.take(f"a/../{name}")
     command = [*built("RedisLocking.Cli", "redislock.dll"), "break", f"a/../{name}", "--yes", "--timeout=20s"]
 
     ended = subprocess.run(command, env=environment(nginx.url), capture_output=True, timeout=PATIENCE)
 
-    assert Outcome(ended.returncode) == (Outcome.MISTAKE if is_older else Outcome.DONE), ended.stderr
+    assert Outcome(ended.returncode) == (Outcome.MISTAKE if removes_header else Outcome.DONE), ended.stderr
     assert service.find(name)
-    assert bool(service.find(f"a/../{name}")) == is_older
+    assert bool(service.find(f"a/../{name}")) == removes_header
