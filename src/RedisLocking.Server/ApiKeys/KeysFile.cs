@@ -1,6 +1,6 @@
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.Configuration.Json;
-using RedisLocking.Server.Json;
 using RedisLocking.Server.Settings;
 using RedisLocking.Settings;
 
@@ -39,13 +39,15 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         }
 
         var json = Encoding.UTF8.GetBytes(text);
-        if (JsonSyntax.FindError(json, isLenient: true) is { } syntaxError)
-            return FromError($"The file is {syntaxError}.");
-
         IConfiguration configuration;
         try
         {
             configuration = new ConfigurationBuilder().Add(new JsonStreamConfigurationSource { Stream = new MemoryStream(json) }).Build();
+        }
+        catch (JsonException syntaxError)
+        {
+            // The parser's message can quote the file, including keys, and this error is logged and returned by the API.
+            return FromError($"The file is not valid JSON at line {syntaxError.LineNumber + 1}, byte {syntaxError.BytePositionInLine + 1}.");
         }
         catch (FormatException duplicateKey)
         {

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http.Features;
-using RedisLocking.Server.Json;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;
@@ -26,11 +26,12 @@ internal static class JsonRequestBody
         {
             return JsonSerializer.Deserialize(text.Span, type);
         }
+        catch (JsonException exception) when (exception.InnerException is JsonException syntaxError)
+        {
+            throw ProblemException.BadRequest($"The body is not valid JSON: {syntaxError.Message}");
+        }
         catch (JsonException exception)
         {
-            if (JsonSyntax.FindError(text.Span) is { } syntaxError)
-                throw ProblemException.BadRequest($"The body is {syntaxError}.");
-
             // The path of the root is "$", which wouldn't help to find the error.
             var location = exception.Path is { Length: > 1 } path ? $" The error is at {path}." : "";
             throw ProblemException.BadRequest($"The body must be {expectedFormat}.{location}");
@@ -47,7 +48,7 @@ internal static class JsonRequestBody
     }
 
     /// <summary>Reads the bytes of the body without a byte-order mark. Returns null if there is no body.</summary>
-    /// <exception cref="ProblemException">The content type is not JSON, or no memory is available for a large body.</exception>
+    /// <exception cref="ProblemException">The body is not UTF-8, its content type is not JSON, or no memory is available for a large body.</exception>
     public static async Task<ReadOnlyMemory<byte>?> ReadBytesAsync(HttpContext context)
     {
         var request = context.Request;
@@ -62,6 +63,11 @@ internal static class JsonRequestBody
         }
 
         var text = await context.RequestServices.GetRequiredService<BodyMemory>().ReadAsync(context);
+
+        // The JSON reader doesn't validate the bytes inside a string, and a value is stored unchanged.
+        if (!Utf8.IsValid(text.Span))
+            throw ProblemException.BadRequest("The body must be encoded as UTF-8.");
+
         return text.Span.StartsWith(ByteOrderMark) ? text[ByteOrderMark.Length..] : text;
     }
 }

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using RedisLocking.Server.Json;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;
@@ -18,12 +17,10 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
     /// <exception cref="ProblemException">The body isn't valid JSON, or some clients couldn't parse it.</exception>
     public static ReadOnlyMemory<byte> Validate(ReadOnlyMemory<byte> body)
     {
-        if (JsonSyntax.FindError(body.Span) is { } syntaxError)
-            throw ProblemException.BadRequest($"The body is {syntaxError}.");
         ThrowIfUnreadable(body.Span, "The value");
         try
         {
-            // The document isn't used. Parsing it detects duplicate properties, which the previous checks don't.
+            // The document isn't used. Parsing it detects duplicate properties, which the previous check doesn't.
             using var document = JsonDocument.Parse(body, NoDuplicates);
         }
         catch (JsonException)
@@ -58,9 +55,13 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
                     _ = reader.GetString();
             }
         }
-        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        catch (JsonException syntaxError)
         {
-            throw ProblemException.BadRequest($"{location} is nested deeper than {MaxDepth} levels, or contains a string with half of a surrogate pair.");
+            throw ProblemException.BadRequest($"{location} is not valid JSON: {syntaxError.Message}");
+        }
+        catch (InvalidOperationException)
+        {
+            throw ProblemException.BadRequest($"{location} contains a string with half of a surrogate pair.");
         }
     }
 

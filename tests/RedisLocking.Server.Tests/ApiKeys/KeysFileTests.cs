@@ -37,7 +37,7 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Scopes":null}]}""", "ApiKeys:0:Scopes is null")]
     [InlineData("""{"ApiKeys":[{"Scopes":[null]}]}""", "ApiKeys:0:Scopes:0 must be a string")]
     [InlineData("""{"ApiKeys":[null]}""", "ApiKeys:0 must have Name, Hash, Scopes, Prefixes")]
-    [InlineData("""{"ApiKeys":[] # none""", "a comment must start with // instead of #")]
+    [InlineData("""{"ApiKeys":[] # none""", "The file is not valid JSON at line 1, byte 15.")]
     [InlineData("""{"ApiKeys":null}""", "ApiKeys is null")]
     [InlineData("""{"ApiKeys":[{"Prefix":["order:"]}]}""", "ApiKeys:0:Prefix is unknown. Did you mean Prefixes?")]
     [InlineData("""{"ApiKeys":[{"Prefixes":"order:"}]}""", "ApiKeys:0:Prefixes must be a list")]
@@ -45,11 +45,16 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]
     [InlineData("{}", "The file has no ApiKeys")]
     [InlineData("[]", "Top-level JSON element must be an object. Instead, 'Array' was found.")]
-    [InlineData("", "The file is not valid JSON at line 1, character 1: the document ends unexpectedly.")]
-    [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, character 15: '}' is not expected there.")]
-    [InlineData("{'ApiKeys': []}", "strings and names need straight double quotes")]
+    [InlineData("", "The file is not valid JSON at line 1, byte 1.")]
+    [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, byte 15.")]
+    [InlineData("{'ApiKeys': []}", "The file is not valid JSON at line 1, byte 2.")]
     public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) =>
         KeysFile.Parse(text).Error.ShouldNotBeNull().ShouldContain(expected);
+
+    // For an invalid literal, the parser's message quotes the text that follows it.
+    [Fact]
+    public void Syntax_error_does_not_quote_the_keys_file() =>
+        KeysFile.Parse("""{"ApiKeys":[{"Name":test-secret,"Hash":"sha256:0123"}]}""").Error.ShouldBe("The file is not valid JSON at line 1, byte 22.");
 
     [Fact]
     public async Task Invalid_keys_file_is_ignored_and_reported_to_administrators()

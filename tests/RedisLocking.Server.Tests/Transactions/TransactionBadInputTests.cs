@@ -25,7 +25,7 @@ public sealed class TransactionBadInputTests
     [InlineData("""{"then":[{"op":"get","key":"\ud800"}]}""", "The body must be a JSON object")]
     [InlineData(
         """{"then":[{"op":"put","key":"a","value":"\ud800"}]}""",
-        "then[0].value is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
+        "then[0].value contains a string with half of a surrogate pair")]
     [InlineData("""{"then":[{"op":"put","key":"a","value":{"b":1,"b":2}}]}""", "The body must be a JSON object")]
     [InlineData("""{"then":[{"op":"group","key":"{a}"}]}""", "then[0]: A group name must not contain braces")]
     [InlineData("""{"else":[{"op":"transaction","transaction":{"then":[{"op":"get"}]}}]}""", "else[0].transaction.then[0] must be an operation")]
@@ -39,7 +39,7 @@ public sealed class TransactionBadInputTests
         "compare[0]: The value of 'a' is compared as JSON, which supports only Equal and NotEqual")]
     [InlineData(
         """{"compare":[{"target":"value","key":"a","operator":"equal","operand":["\udc00"]}]}""",
-        "compare[0].operand is nested deeper than 64 levels, or contains a string with half of a surrogate pair")]
+        "compare[0].operand contains a string with half of a surrogate pair")]
     [InlineData("""{"then":[{"op":"next","key":"a","count":0}]}""", "then[0]: count must be 1 or more")]
     [InlineData("""{"then":[{"op":"get","key":"a","count":1}]}""", "then[0] has a count, which only \"next\" can have")]
     [InlineData("""{"compare":[{"target":"version","key":"a","operator":"equal","operand":"1"}]}""", "compare[0] must be a comparison")]

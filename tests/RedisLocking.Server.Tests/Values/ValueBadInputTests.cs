@@ -49,7 +49,7 @@ public sealed class ValueBadInputTests
 
     [Theory]
     [InlineData("", "The body must be JSON")]
-    [InlineData("{", "The body is not valid JSON at line 1, character 2: the document ends unexpectedly.")]
+    [InlineData("{", "The value is not valid JSON: ")]
     [InlineData("""{"a":1,"a":2}""", "without duplicate fields")]
     [InlineData("\"\\ud800\"", "half of a surrogate pair")]
     [InlineData("""{"\udc00":1}""", "half of a surrogate pair")]
