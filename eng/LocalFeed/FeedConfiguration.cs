@@ -96,7 +96,7 @@ internal sealed class FeedConfiguration
         for (var number = 2; _sources.Exists(source => IgnoreCase.Equals(source.Name, key)); number++)
             key = $"{FeedName}-{number}";
 
-        _file.Append(_file.GetSection(SourcesSection), new XElement("add", new XAttribute("key", key), new XAttribute("value", FeedName)));
+        _file.GetSection(SourcesSection).Add(new XElement("add", new XAttribute("key", key), new XAttribute("value", FeedName)));
         return key;
     }
 
@@ -132,13 +132,13 @@ internal sealed class FeedConfiguration
     private void Map(string key, IEnumerable<string> patterns)
     {
         if (FindEntry(MappingSection, key) is null)
-            _file.Append(_file.GetSection(MappingSection), new XElement("packageSource", new XAttribute("key", key)));
+            _file.GetSection(MappingSection).Add(new XElement("packageSource", new XAttribute("key", key)));
 
         foreach (var pattern in patterns)
         {
             var entry = FindEntry(MappingSection, key)!;
             if (!entry.Elements().Any(package => HasAttribute(package, "pattern", pattern)))
-                _file.Append(entry, new XElement("package", new XAttribute("pattern", pattern)));
+                entry.Add(new XElement("package", new XAttribute("pattern", pattern)));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using System.Xml.Linq;
 using NuGet.Configuration;
 using RedisLocking.LocalFeed;
 
@@ -49,10 +50,10 @@ public sealed class LocalFeedTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Adding_the_feed_keeps_the_existing_text_and_the_sources_of_other_packages(int seed)
+    public void Adding_the_feed_keeps_the_existing_settings_and_the_sources_of_other_packages(int seed)
     {
         var path = WriteRandomConfig(new Random(seed));
-        var original = File.ReadAllBytes(path);
+        var original = ReadNodes(path);
         var originalSources = OtherIds.ToDictionary(id => id, GetSources);
 
         Install();
@@ -60,12 +61,26 @@ public sealed class LocalFeedTests : IDisposable
         GetSources(Id).ShouldBe([FeedFolder]);
         OtherIds.ShouldAllBe(id => GetSources(id).SequenceEqual(originalSources[id]));
         Directory.GetFiles(_application).ShouldHaveSingleItem();
+        original.Except(ReadNodes(path)).ShouldBeEmpty();
         var changed = File.ReadAllBytes(path);
-        IsSubsequence(original, changed).ShouldBeTrue(File.ReadAllText(path));
 
         Install();
 
         File.ReadAllBytes(path).ShouldBe(changed);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public void Configuration_with_a_byte_order_mark_is_extended(string encoding)
+    {
+        const string Text = "<configuration><packageSources><clear /><add key='müller' value='müller' /></packageSources></configuration>";
+        File.WriteAllText(Path.Combine(_application, "nuget.config"), Text, Encoding.GetEncoding(encoding));
+
+        Install();
+
+        GetSources(Id).ShouldBe([FeedFolder]);
+        GetSources("MediatR").ShouldBe([Path.Combine(_application, "müller")]);
     }
 
     [Fact]
@@ -180,16 +195,12 @@ public sealed class LocalFeedTests : IDisposable
         return $"<packageSourceMapping>\n{string.Concat(sources)}</packageSourceMapping>";
     }
 
-    private static bool IsSubsequence(byte[] original, byte[] changed)
+    // Returns each comment, and the name and attributes of each element.
+    private static List<string> ReadNodes(string path)
     {
-        var matched = 0;
-        foreach (var value in changed)
-        {
-            if (matched < original.Length && original[matched] == value)
-                matched++;
-        }
-
-        return matched == original.Length;
+        using var stream = File.OpenRead(path);
+        var nodes = XDocument.Load(stream).DescendantNodes();
+        return [.. nodes.Select(node => node is XElement element ? $"{element.Name} {string.Join(' ', element.Attributes())}" : node.ToString())];
     }
 
     private string WriteRandomConfig(Random random)
