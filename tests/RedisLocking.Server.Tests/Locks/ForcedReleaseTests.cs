@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using RedisLocking.Jobs;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -78,6 +79,14 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
             time.Advance(new RedisLockOptions().OperationDeadline);
             throw new LockUnavailableException(name, "The reply was lost.", new TimeoutException());
         }
+
+        public ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public ValueTask<JobPage> ListJobsAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default) =>
+            throw new NotSupportedException();
+
+        public ValueTask<JobRetryOutcome> RetryJobAsync(
+            LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
         public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
             ForceReleaseAsync(name, cancellationToken);

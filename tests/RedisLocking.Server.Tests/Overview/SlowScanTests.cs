@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Jobs;
 using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Overview;
@@ -40,5 +41,16 @@ public sealed class SlowScanTests
         public ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
         public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
+            throw new NotSupportedException();
+
+        public ValueTask<JobPage> ListJobsAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default) =>
+            throw new NotSupportedException();
+
+        public ValueTask<JobRetryOutcome> RetryJobAsync(
+            LockName name, DateTimeOffset occurrence, int attempts, CancellationToken cancellationToken = default) => throw new NotSupportedException();
     }
 }
