@@ -7,7 +7,6 @@ namespace RedisLocking.Repository.Tests.Docs;
 public sealed partial class LinkTests
 {
     private const string DocumentationIndex = "docs/README.md";
-    private const string UpgradeIndex = "docs/upgrading/README.md";
 
     internal static readonly IReadOnlyList<string> Documents =
     [
@@ -15,7 +14,6 @@ public sealed partial class LinkTests
         "tests/README.md", .. RepositoryFiles.Find("tests/RedisLocking.Benchmarks", "README.md"),
     ];
 
-    private static readonly IReadOnlyList<string> UpgradePages = RepositoryFiles.Find("docs/upgrading", "*.md");
     private static readonly IReadOnlyList<string> ContributorPages = RepositoryFiles.Find("docs/contributing", "*.md");
 
     [Fact]
@@ -34,10 +32,6 @@ public sealed partial class LinkTests
 
         pages.Except(GetLinkedFiles(DocumentationIndex)).ShouldBeEmpty();
     }
-
-    [Fact]
-    public void Upgrade_index_links_to_the_page_of_every_version() =>
-        UpgradePages.Except([UpgradeIndex]).Except(GetLinkedFiles(UpgradeIndex)).ShouldBeEmpty();
 
     [Fact]
     public void Contributor_indexes_link_to_every_contributor_page() =>

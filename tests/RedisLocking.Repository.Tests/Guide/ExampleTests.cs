@@ -14,7 +14,7 @@ public sealed partial class ExampleTests : IDisposable
     // On a busy machine, the first call of a new process can exceed the default deadline.
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(10);
 
-    private static readonly string[] ExcludedPaths = ["docs/cli.md", "docs/contributing/", "docs/reference/", "docs/service/", "docs/upgrading/"];
+    private static readonly string[] ExcludedPaths = ["docs/cli.md", "docs/contributing/", "docs/reference/", "docs/service/"];
 
     // The applications of these pages must log no warning. Other pages cause faults deliberately, or start no web server.
     private static readonly string[] PagesWithoutFaults = ["README.md", "docs/web/mediatr.md"];
