@@ -20,7 +20,7 @@ internal static class Registrations
     public static void RegisterKeyedProvider(IHostApplicationBuilder builder)
     {
         #region keyed-provider
-        builder.Services.AddKeyedRedisLocking("billing", "billing-redis:6379", options => options.AdaptToLatency = true);
+        builder.Services.AddKeyedRedisLocking("billing", "billing-redis:6379");
         #endregion
     }
 
