@@ -7,6 +7,7 @@ namespace RedisLocking.Core.Requests.SetUp;
 internal sealed class TestHost
 {
     private static readonly Type? TestServer = Type.GetType("Microsoft.AspNetCore.TestHost.TestServer, Microsoft.AspNetCore.TestHost");
+    private static readonly Type? Server = Type.GetType("Microsoft.AspNetCore.Hosting.Server.IServer, Microsoft.AspNetCore.Hosting.Server.Abstractions");
 
     public static bool HasTestLocks(IServiceProvider services) => services.GetService<TestHost>() is not null;
 
@@ -16,7 +17,5 @@ internal sealed class TestHost
     /// <summary>Determines whether the host uses ASP.NET Core's <c>TestServer</c>, which can't be reached from outside the process.</summary>
     /// <remarks>If the <c>TestServer</c> type isn't available, as in production, the server isn't resolved.</remarks>
     public static bool HasTestServer(IServiceProvider services) =>
-        TestServer is not null
-        && Type.GetType("Microsoft.AspNetCore.Hosting.Server.IServer, Microsoft.AspNetCore.Hosting.Server.Abstractions") is { } server
-        && TestServer.IsInstanceOfType(services.GetService(server));
+        TestServer is not null && Server is not null && TestServer.IsInstanceOfType(services.GetService(Server));
 }
