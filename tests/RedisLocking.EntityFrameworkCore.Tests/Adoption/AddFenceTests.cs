@@ -126,25 +126,15 @@ public sealed class AddFenceTests
     }
 
     [Fact]
-    public void AddFence_and_AddFencing_have_opposite_defaults()
+    public void AddFence_enables_the_automatic_fence_and_the_cleanup_but_not_the_response_store()
     {
-        List<(bool GuardOwnTransactions, bool RemoveOldRows, bool StoreAnswers)> defaults = [];
+        DbContextFencingOptions defaults = null!;
 
-        new ServiceCollection().AddFence<ShopDb>(Capture);
-        new ServiceCollection().AddFencing<ShopDb>(Capture);
+        new ServiceCollection().AddFence<ShopDb>(options => defaults = options);
 
-        defaults.ShouldBe([(true, true, false), (false, false, true)]);
-
-        void Capture(DbContextFencingOptions options) => defaults.Add((options.GuardOwnTransactions, options.RemoveOldRows, options.StoreAnswers));
-    }
-
-    [Fact]
-    public void AddFence_throws_after_a_previous_AddFencing_call()
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddFencing<Blog>();
-
-        Should.Throw<InvalidOperationException>(() => builder.AddFence<Blog>()).Message.ShouldContain("was called before");
+        defaults.GuardOwnTransactions.ShouldBeTrue();
+        defaults.RemoveOldRows.ShouldBeTrue();
+        defaults.StoreAnswers.ShouldBeFalse();
     }
 
     private static string GenerateScript<TContext>(string provider, Func<DbContext, string>? generate = null)

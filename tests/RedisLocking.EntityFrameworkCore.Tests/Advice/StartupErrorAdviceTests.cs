@@ -20,7 +20,6 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
     [InlineData("provider", "Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite")]
     [InlineData("transaction manager", "Remove that registration")]
     [InlineData("second call", "Set its options in the first call")]
-    [InlineData("legacy call", "Remove that call, and set its options in AddFence")]
     public async Task Context_is_fenced_after_its_registration_is_corrected(string problem, string advice)
     {
         await ShouldRejectAsync(() => StartWithHandlerAsync(services => AddInvalid(services)), advice);
@@ -39,8 +38,7 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
             "provider" => services.AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").IgnoreManyProviders()).AddFence<ShopDb>(),
             "transaction manager" =>
                 AddFenced<ShopDb>(services).ConfigureDbContext<ShopDb>(options => options.ReplaceService<IDbContextTransactionManager, OtherManager>()),
-            "second call" => AddFenced<ShopDb>(services).AddFence<ShopDb>(options => options.RemoveOldRows = false),
-            _ => AddFenced<ShopDb>(services.AddFencing<ShopDb>()),
+            _ => AddFenced<ShopDb>(services).AddFence<ShopDb>(options => options.RemoveOldRows = false),
         };
     }
 
@@ -75,22 +73,9 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
 
         await StockShouldBeAsync(99);
 
-        Task StartAsync() => StartWithHandlerAsync(services => services.AddScoped(_ => new ShopDb(options.Options)).AddFencing<ShopDb>());
-    }
-
-    [Fact]
-    public async Task Context_is_fenced_after_AddLockingTables_is_added_to_its_model()
-    {
-        // The two models differ only in that call.
-        await ShouldRejectAsync(StartAsync<ReportDb>, "Call modelBuilder.AddLockingTables() in OnModelCreating");
-
-        await StartAsync<ShopDb>();
-
-        await ShouldBeFencedAsync<ShopDb>();
-
-        Task StartAsync<TContext>()
-            where TContext : DbContext =>
-            StartHostAsync(services => services.AddDbContext<TContext>(Database.Configure).AddFencing<TContext>(fence => fence.GuardOwnTransactions = true));
+        Task StartAsync() => StartWithHandlerAsync(services => services
+            .AddScoped(_ => new ShopDb(options.Options))
+            .AddFence<ShopDb>(fence => fence.GuardOwnTransactions = false));
     }
 
     [Fact]

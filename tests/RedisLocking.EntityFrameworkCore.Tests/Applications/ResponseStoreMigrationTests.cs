@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
-/// <summary>Tests that <c>AddFencing</c> moves the stored responses of <c>[Idempotent]</c> from Redis to the database.</summary>
+/// <summary>Tests that <c>StoreAnswers</c> moves the stored responses of <c>[Idempotent]</c> from Redis to the database.</summary>
 [Tier.System]
 public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(databases, Provider.Sqlite)
 {
@@ -68,9 +68,10 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
-        builder.Services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30)).AddEndpointLocking();
+        builder.Configuration["ConnectionStrings:Redis"] = redis.ConnectionString;
+        builder.AddRedisLocks(configure: options => options.OperationDeadline = TimeSpan.FromSeconds(30));
         if (hasFencing)
-            builder.Services.AddFencing<ShopDb>();
+            builder.AddFence<ShopDb>(options => options.StoreAnswers = true);
         var app = builder.Build();
         app.MapPost("/pay", [Idempotent] () => $"payment {++_payments}");
         await app.StartAsync();

@@ -41,6 +41,7 @@ public sealed class AbandonedChangesTests(Databases databases) : IAsyncLifetime
         _locks = new TestLocks(_time);
         var services = new ServiceCollection()
             .AddSingleton<ILoggerFactory>(_log)
+            .AddRedisLocks()
             .AddTestLocking(_locks)
             .AddDbContext<OrderDb>(database.Configure)
             .AddFence<OrderDb>();

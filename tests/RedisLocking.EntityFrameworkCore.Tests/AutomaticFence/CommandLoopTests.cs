@@ -16,7 +16,8 @@ public sealed class CommandLoopTests(Databases databases)
         const int MaxRetained = 5;
         var database = await databases.GetForClassAsync(Provider.Sqlite, GetType(), database => new OrderDb(database.Options<OrderDb>().Options));
         await using var locks = new TestLocks();
-        var registrations = new ServiceCollection().AddLogging().AddTestLocking(locks).AddDbContext<OrderDb>(database.Configure).AddFence<OrderDb>();
+        var registrations = new ServiceCollection().AddLogging().AddRedisLocks().AddTestLocking(locks)
+            .AddDbContext<OrderDb>(database.Configure).AddFence<OrderDb>();
         await using var services = ScriptedRequest.AddTo(registrations).BuildServiceProvider(validateScopes: true);
         await using var scope = services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<OrderDb>();

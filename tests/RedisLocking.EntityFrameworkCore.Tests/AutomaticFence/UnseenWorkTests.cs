@@ -44,7 +44,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     [Fact]
     public async Task Context_that_has_sent_no_command_is_returned_to_its_pool()
     {
-        var services = Build(new ServiceCollection().AddPooledDbContextFactory<ShopDb>(Database.Configure).AddFencing<ShopDb>());
+        var services = Build(new ServiceCollection().AddPooledDbContextFactory<ShopDb>(Database.Configure).AddFence<ShopDb>());
         var pool = services.GetRequiredService<IDbContextFactory<ShopDb>>();
         var first = await pool.CreateDbContextAsync();
         first.Add(new Product { Id = OtherProductId });
@@ -111,7 +111,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
 
     private void StartWith(string registration)
     {
-        var services = new ServiceCollection().AddLogging().AddInMemoryLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        var services = new ServiceCollection().AddLogging().AddInMemoryLocking().AddFence<ShopDb>();
         _ = registration switch
         {
             "AddDbContext" => services.AddDbContext<ShopDb>(Configure),

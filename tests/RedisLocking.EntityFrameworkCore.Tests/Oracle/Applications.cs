@@ -62,10 +62,8 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         else
             services.AddDbContext<OracleDb>(ConfigureOptions, optionsLifetime: ServiceLifetime.Singleton);
 
-        if (fencing is Fencing.AutomaticFence or Fencing.AcquiredLease)
+        if (fencing != Fencing.None)
             services.AddFence<OracleDb>();
-        else if (fencing != Fencing.None)
-            services.AddFencing<OracleDb>();
         return services.BuildServiceProvider(validateScopes: true);
 
         void ConfigureOptions(DbContextOptionsBuilder options) =>

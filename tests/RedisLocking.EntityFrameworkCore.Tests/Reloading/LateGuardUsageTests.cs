@@ -12,7 +12,6 @@ public sealed class LateGuardUsageTests(Databases databases) : ShopTest(database
         var usage = new GuardUsage();
         Scope = NewScope(options =>
         {
-            options.GuardOwnTransactions = true;
             options.GuardUsage = usage;
         });
         var product = await Db.Products.SingleAsync(product => product.Id == Id);

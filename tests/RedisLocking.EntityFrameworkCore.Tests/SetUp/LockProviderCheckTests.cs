@@ -15,18 +15,12 @@ public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest
     private int WarningCount => Log.CountEvent(LogEventIds.MissingLockProvider);
 
     [Theory]
-    [InlineData("AddFence")]
-    [InlineData("AddFence without GuardOwnTransactions")]
-    [InlineData("AddFencing with GuardOwnTransactions")]
-    public async Task Fence_without_a_lock_provider_logs_a_warning_and_the_host_starts(string registration)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Fence_without_a_lock_provider_logs_a_warning_and_the_host_starts(bool hasAutomaticFence)
     {
         var builder = NewBuilder();
-        _ = registration switch
-        {
-            "AddFence" => builder.Services.AddFence<ShopDb>(),
-            "AddFence without GuardOwnTransactions" => builder.Services.AddFence<ShopDb>(options => options.GuardOwnTransactions = false),
-            _ => builder.Services.AddFencing<ShopDb>(options => options.GuardOwnTransactions = true),
-        };
+        builder.AddFence<ShopDb>(options => options.GuardOwnTransactions = hasAutomaticFence);
 
         await RunAsync(builder.Build());
 

@@ -7,6 +7,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 [Tier.Unit]
 public sealed class ReplacedDatabaseTests(Databases databases) : HostedShopTest(databases)
 {
+    private static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(7);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -21,7 +23,7 @@ public sealed class ReplacedDatabaseTests(Databases databases) : HostedShopTest(
                 AddFenced<ShopDb>(services);
         });
 
-        Db.GetService<DbContextFencingOptions>().RemoveOldRows.ShouldBeFalse();
+        Db.GetService<DbContextFencingOptions>().IdleLimit.ShouldBe(IdleLimit);
         await ShouldBeFencedAsync<ShopDb>();
     }
 
@@ -47,7 +49,7 @@ public sealed class ReplacedDatabaseTests(Databases databases) : HostedShopTest(
 
     private static void AddApplicationAndRemoveItsDatabase(IServiceCollection services) => services
         .AddDbContext<ShopDb>(options => options.UseSqlite("Data Source=/missing/production.db"))
-        .AddFence<ShopDb>(options => options.RemoveOldRows = false)
+        .AddFence<ShopDb>(options => options.IdleLimit = IdleLimit)
         .RemoveAll<DbContextOptions<ShopDb>>()
         .RemoveAll<IDbContextOptionsConfiguration<ShopDb>>();
 }

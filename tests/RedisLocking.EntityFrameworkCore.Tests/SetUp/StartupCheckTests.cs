@@ -202,7 +202,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [Fact]
     public async Task Context_that_needs_a_tenant_gets_no_warning_from_the_checks_or_the_cleanup()
     {
-        var provider = await CheckAsync(NewServices().AddDbContext<ShopDb>().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
+        var provider = await CheckAsync(NewServices().AddDbContext<ShopDb>().AddFence<ShopDb>());
 
         (await CleanUpAsync(provider)).ShouldBe(0);
         ReportCount.ShouldBe(0);
@@ -245,7 +245,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     public async Task Fenced_handler_with_a_transient_context_is_reported_and_each_save_is_fenced()
     {
         var provider = Build(NewServices().AddDbContext<ShopDb>(Database.Configure, ServiceLifetime.Transient)
-            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
+            .AddFence<ShopDb>());
         Fenced.CheckSetUp(provider);
         Scope = DisposeAfterTest(provider.CreateAsyncScope()).ServiceProvider;
 
@@ -263,9 +263,16 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public void RecordTokenOnAcquire_without_GuardOwnTransactions_throws() =>
-        Should.Throw<InvalidOperationException>(() => new ServiceCollection().AddFencing<ShopDb>(options => options.RecordTokenOnAcquire = true))
-            .Message.ShouldContain("requires GuardOwnTransactions");
+    public void RecordTokenOnAcquire_without_GuardOwnTransactions_throws()
+    {
+        var failure = Should.Throw<InvalidOperationException>(() => new ServiceCollection().AddFence<ShopDb>(options =>
+        {
+            options.GuardOwnTransactions = false;
+            options.RecordTokenOnAcquire = true;
+        }));
+
+        failure.Message.ShouldContain("requires GuardOwnTransactions");
+    }
 
     [Theory]
     [InlineData("NpgsqlConnection", true)]
@@ -285,11 +292,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
     private IServiceCollection AddFencedContext<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
         where TContext : DbContext =>
-        services.AddDbContext<TContext>(Database.Configure).AddFencing<TContext>(options =>
-        {
-            options.GuardOwnTransactions = true;
-            configure?.Invoke(options);
-        });
+        services.AddDbContext<TContext>(Database.Configure).AddFence<TContext>(configure);
 
     private async Task<ServiceProvider> CheckAsync(IServiceCollection services)
     {

@@ -12,7 +12,6 @@ internal sealed record ScriptedRequest(string Name, Func<Task> Handle) : IReques
     public Func<Func<Task>, Task> Behave { get; init; } = next => next();
 
     public static IServiceCollection AddTo(IServiceCollection services) => services
-        .AddMediatRLocking()
         .AddScoped<ISender, Mediator>()
         .AddSingleton(typeof(IPipelineBehavior<,>), typeof(Behavior<,>))
         .AddSingleton<IRequestHandler<ScriptedRequest>, Handler>()

@@ -16,6 +16,7 @@ internal sealed class Server : IAsyncDisposable
         var services = new ServiceCollection()
             .AddSingleton<ILoggerFactory>(_log)
             .AddLogging()
+            .AddRedisLocks()
             .AddTestLocking(locks)
             .AddDbContextFactory<StoreDb>(options =>
             {
