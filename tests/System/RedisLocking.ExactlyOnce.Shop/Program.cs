@@ -17,7 +17,7 @@ if (builder.Configuration["Invoices"] is { } invoices)
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;
 
-builder.Services.AddRedisLocking(builder.Configuration["Redis"]!, options => options.Ttl = TimeSpan.FromSeconds(1)).AddEndpointLocking();
+builder.AddRedisLocks(configure: options => options.Ttl = TimeSpan.FromSeconds(1));
 builder.Services.AddScoped<RequestStop>();
 if (database == Database.MongoDB)
     builder.Services.AddMongoShop(connection);

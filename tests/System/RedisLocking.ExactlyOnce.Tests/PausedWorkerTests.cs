@@ -60,6 +60,6 @@ public sealed class PausedWorkerTests : IAsyncLifetime
 
     private ServerProcess StartWorker(DirectoryInfo directory, params string[] settings) => ServerProcess.Start(
         directory.FullName,
-        ["dotnet", typeof(InvoiceWorker).Assembly.Location, $"--Invoices={_postgres.ConnectionString}", $"--Redis={_redis.ConnectionString}",
-            "--Logging:LogLevel:Default=Warning", .. settings]);
+        ["dotnet", typeof(InvoiceWorker).Assembly.Location, $"--Invoices={_postgres.ConnectionString}",
+            $"--ConnectionStrings:Redis={_redis.ConnectionString}", "--Logging:LogLevel:Default=Warning", .. settings]);
 }

@@ -6,11 +6,14 @@ internal static class SqlShop
 {
     public static void AddSqlShop(this IServiceCollection services, Database database, string connection)
     {
-        services.AddDbContext<ShopDb>(
-            (provider, options) => options.Use(database, connection).AddInterceptors(new StopInterceptor(provider.GetRequiredService<RequestStop>())));
-        services.AddFencing<ShopDb>();
-        services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<RegisterUser>()).AddMediatRLocking();
+        services.AddDbContext<ShopDb>(Configure);
+        services.AddScoped(provider => new UnfencedContextFactory(options => Configure(provider, options)));
+        services.AddFence<ShopDb>(options => options.StoreAnswers = true);
+        services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<RegisterUser>());
         services.AddControllers();
+
+        void Configure(IServiceProvider provider, DbContextOptionsBuilder options) =>
+            options.Use(database, connection).AddInterceptors(new StopInterceptor(provider.GetRequiredService<RequestStop>()));
     }
 
     public static async Task MapSqlShopAsync(this WebApplication app)
@@ -19,7 +22,11 @@ internal static class SqlShop
             await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
 
         app.MapPost("/users", [Idempotent, Locked("register:{body:email}"), Fenced<ShopDb>] (NewUser user, ShopDb db) => RegisterAsync(user, db));
-        app.MapPost("/unfenced/users", [Idempotent, Locked("register:{body:email}")] (NewUser user, ShopDb db) => RegisterAsync(user, db));
+        app.MapPost("/unfenced/users", [Idempotent, Locked("register:{body:email}")] async (NewUser user, UnfencedContextFactory contexts) =>
+        {
+            await using var db = contexts.Create();
+            return await RegisterAsync(user, db);
+        });
         app.MapGet("/users", (string email, ShopDb db) => db.Users.Where(user => user.Email == email).ToListAsync());
         app.MapControllers();
     }
@@ -36,4 +43,15 @@ internal static class SqlShop
         Database.MySql => options.UseMySql(connection, ServerVersion.AutoDetect(connection)),
         _ => options.UseSqlite(connection),
     };
+
+    /// <summary>Creates a context whose options don't come from the container, so that <c>AddFence</c> doesn't apply to it.</summary>
+    private sealed class UnfencedContextFactory(Action<DbContextOptionsBuilder> configure)
+    {
+        public ShopDb Create()
+        {
+            var options = new DbContextOptionsBuilder<ShopDb>();
+            configure(options);
+            return new ShopDb(options.Options);
+        }
+    }
 }

@@ -16,7 +16,7 @@ public static class InvoiceWorker
 
     public static async Task RunAsync(WebApplicationBuilder builder, string connectionString)
     {
-        builder.Services.AddRedisLocking(builder.Configuration["Redis"]!, options => options.Ttl = TimeSpan.FromSeconds(5));
+        builder.AddRedisLocks(configure: options => options.Ttl = TimeSpan.FromSeconds(5));
         builder.Services.AddDbContextFactory<InvoiceDb>(options => options.UseNpgsql(connectionString));
         if (!builder.Configuration.GetValue<bool>("OmitAddFence"))
             builder.AddFence<InvoiceDb>();

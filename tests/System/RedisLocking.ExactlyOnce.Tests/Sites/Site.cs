@@ -53,7 +53,7 @@ public abstract class Site(Database database) : IAsyncLifetime
     protected abstract Task<string> StartDatabaseAsync();
 
     protected virtual string[] GetSettings(string redis, string connectionString) =>
-        [$"--Redis={redis}", $"--Database={database}", $"--Connection={connectionString}"];
+        [$"--ConnectionStrings:Redis={redis}", $"--Database={database}", $"--Connection={connectionString}"];
 
     protected T DisposeAfterTests<T>(T server)
         where T : IAsyncDisposable
