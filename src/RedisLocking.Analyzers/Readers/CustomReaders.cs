@@ -6,7 +6,7 @@ namespace RedisLocking.Analyzers.Readers;
 
 /// <summary>
 /// Detects custom readers: application code that reads <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> and enforces the attribute itself,
-/// whether or not the application declares this with <c>[ReadsLockAttributes]</c>. The run-time checks follow the same rules.
+/// whether or not the application declares this with <c>[ReadsLockAttributes]</c>. At run time, only that declaration is accepted.
 /// </summary>
 internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 {

@@ -46,8 +46,8 @@ internal sealed class PipelineRegistration(Type serviceType, Type outermostType)
         var behaviors = types.SelectMany(RegisteredRequest.GetBehaviorServiceTypes).Except(implementedInterfaces);
         AddGuards(services, behaviors.Where(behavior => !WouldBlockOtherProject(behavior)));
 
-        // The class can also be in a project that doesn't reference this library. Existing applications rely on the guard of such a request in their
-        // early providers, so it's omitted only if it would change the result of a later call.
+        // The class can also be in a project that doesn't reference this library. An early provider needs the guard of such a request to
+        // acquire its lock, so it's omitted only if it would change the result of a later call.
         bool WouldBlockOtherProject(Type behavior) =>
             projects.HasConditionalBehavior(behavior.GenericTypeArguments[0]) && !services.Any(service => service.ServiceType == behavior);
     }

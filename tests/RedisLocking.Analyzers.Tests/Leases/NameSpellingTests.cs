@@ -73,6 +73,7 @@ public sealed class NameSpellingTests
     [InlineData("""const string Day = "day"; locks.Mutex($"{Day}:{id}/{day}"); app.MapGroup("/").RequireLock(Day + ":{id}/{day}");""", "")]
     [InlineData($$"""LockName.Format($"day:{flag}"); {{Endpoint}}""", "")]
     [InlineData($$"""LockName.Format($"day:{DateTimeOffset.Now:O}"); {{Endpoint}}""", "")]
+    [InlineData("""LockName.Format($"day:{flag}");""", """[Locked("day:{On}")] record Turn(bool On) : IRequest;""")]
     public async Task Format_mismatch_is_a_warning_if_a_template_has_the_same_shape(string statements, string types)
     {
         var diagnostic = await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types);
@@ -88,7 +89,6 @@ public sealed class NameSpellingTests
     [InlineData("""LockName.Format($"{day}"); app.MapGroup("/").RequireLock("{day}");""", "")]
     [InlineData("""LockName.Format($"{id}:{day}"); app.MapGroup("/").RequireLock("{a}:{b}");""", "")]
     [InlineData($$"""LockName.Format($"day:{day:yyyyMMdd}"); {{Endpoint}}""", "")]
-    [InlineData("""LockName.Format($"on:{flag}");""", """[Locked("on:{On}")] record Turn(bool On) : IRequest;""")]
     public async Task Format_mismatch_without_a_matching_template_is_only_a_suggestion(string statements, string types) =>
         (await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types)).Severity.ShouldBe(DiagnosticSeverity.Info);
 

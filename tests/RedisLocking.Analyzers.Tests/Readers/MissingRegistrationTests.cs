@@ -12,45 +12,38 @@ public sealed class MissingRegistrationTests
     private const string Request = """[{|RL0010:Locked("a")|}] record Pay : IRequest;""";
 
     [Theory]
-    [InlineData(Lambda, ".AddLocking()")]
-    [InlineData(Lambda, ".AddIdempotency()")]
-    [InlineData("""app.MapPost("/", Pay); [{|RL0010:Idempotent|}] int Pay() => 1;""", ".AddIdempotency()")]
-    [InlineData("""app.MapGroup("/").{|RL0010:RequireLock|}("a");""", ".AddEndpointLocking()")]
-    [InlineData("""app.MapPost("/", () => 1).{|RL0010:RequireIdempotency|}();""", ".AddEndpointLocking()")]
-    [InlineData("""public class Orders : ControllerBase { [{|RL0010:Locked("a")|}] public void Pay() { } }""", ".AddEndpointLocking()")]
-    [InlineData("""[{|RL0010:Locked("a")|}] public class Chat : Microsoft.AspNetCore.SignalR.Hub;""", ".AddEndpointLocking()")]
-    public async Task Locked_endpoint_is_reported_only_without_its_registration(string source, string registration)
+    [InlineData(Lambda)]
+    [InlineData("""app.MapPost("/", Pay); [{|RL0010:Idempotent|}] int Pay() => 1;""")]
+    [InlineData("""app.MapGroup("/").{|RL0010:RequireLock|}("a");""")]
+    [InlineData("""app.MapPost("/", () => 1).{|RL0010:RequireIdempotency|}();""")]
+    [InlineData("""public class Orders : ControllerBase { [{|RL0010:Locked("a")|}] public void Pay() { } }""")]
+    [InlineData("""[{|RL0010:Locked("a")|}] public class Chat : Microsoft.AspNetCore.SignalR.Hub;""")]
+    public async Task Locked_endpoint_is_reported_only_without_its_registration(string source)
     {
         (await Verify.ProgramDiagnosticsAsync(CreateProgram("", source))).ShouldHaveSingleItem()
             .ShouldContain("on an endpoint are not registered; call builder.AddRedisLocks()");
-        await Verify.ProgramDiagnosticsAsync(CreateProgram(registration, RemoveMarkup(source)));
+        await Verify.ProgramDiagnosticsAsync(CreateProgram(".AddRedisLocks()", RemoveMarkup(source)));
     }
 
     [Theory]
     [InlineData(".AddHealthChecks().AddLocking()", Lambda)]
-    [InlineData(".AddMediatRLocking()", Lambda)]
-    [InlineData(".AddLocking()", """app.MapPost("/", [Locked("a"), {|RL0010:Idempotent|}] () => 1);""")]
-    [InlineData(AddMediatR + ".AddEndpointLocking()", Request)]
+    [InlineData(".AddMediatR(cfg => cfg.AddLocking())", Lambda)]
+    [InlineData(AddMediatR + ".AddHealthChecks().AddLocking()", Request)]
     public Task Unrelated_registration_does_not_suppress_RL0010(string services, string source) =>
         Verify.ProgramDiagnosticsAsync(CreateProgram(services, source));
 
     [Theory]
-    [InlineData(Request, ".AddMediatRLocking()")]
+    [InlineData(Request, ".AddRedisLocks()")]
     [InlineData(Request, ".AddMediatR(cfg => cfg.AddLocking())")]
     [InlineData(Request, ".AddSingleton(typeof(IPipelineBehavior<,>), typeof(LockingBehavior<,>))")]
-    [InlineData("record Pay : IRequest, {|RL0010:ILockedRequest|} { public LockName LockName => default; }", ".AddMediatRLocking()")]
-    [InlineData("[{|RL0010:Locked|}] record Pay : IRequest, ILockedRequest { public LockName LockName => default; }", ".AddMediatRLocking()")]
+    [InlineData("record Pay : IRequest, {|RL0010:ILockedRequest|} { public LockName LockName => default; }", ".AddRedisLocks()")]
+    [InlineData("[{|RL0010:Locked|}] record Pay : IRequest, ILockedRequest { public LockName LockName => default; }", ".AddRedisLocks()")]
     public async Task Locked_request_is_reported_only_without_its_registration(string source, string registration)
     {
         (await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR, source))).ShouldHaveSingleItem()
             .ShouldEndWith("before you register another lock provider");
         await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR + registration, RemoveMarkup(source)));
     }
-
-    [Fact]
-    public async Task RL0010_explains_that_AddLocking_must_be_inside_AddMediatR() =>
-        (await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR + ".AddLocking()", Request)))
-            .ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
 
     [Fact]
     public async Task RL0010_includes_the_name_of_a_missing_package()
@@ -74,7 +67,7 @@ public sealed class MissingRegistrationTests
 
     [Theory]
     [InlineData("class Own { object? Read(Endpoint endpoint) => endpoint.Metadata.GetMetadata<LockedAttribute>(); }")]
-    [InlineData("class Elsewhere { void Add(IServiceCollection services) => LockingServiceCollectionExtensions.AddEndpointLocking(services); }")]
+    [InlineData("class Elsewhere { void Add(IServiceCollection services) => RedisLocksServiceCollectionExtensions.AddRedisLocks(services); }")]
     [InlineData("class Tests { [Xunit.Fact] public void Runs() { } }")]
     public Task RL0010_is_not_reported_in_a_project_with_a_custom_reader_or_tests(string types) =>
         Verify.ProgramDiagnosticsAsync(CreateProgram("", RemoveMarkup(Lambda) + types));
@@ -94,7 +87,7 @@ public sealed class MissingRegistrationTests
     public Task RL0010_is_not_reported_if_a_library_might_contain_the_registration(LibraryForm form) => Verify.ProgramDiagnosticsAsync(
         CreateProgram(".AddShop()", RemoveMarkup(Lambda)),
         project => project.WithLibrary(
-            form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddEndpointLocking(); }"));
+            form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddRedisLocks(); }"));
 
     [Fact]
     public Task RL0010_is_reported_despite_a_package_that_does_not_use_RedisLocking() => Verify.ProgramDiagnosticsAsync(

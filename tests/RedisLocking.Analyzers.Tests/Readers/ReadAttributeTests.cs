@@ -7,7 +7,7 @@ namespace RedisLocking.Analyzers.Tests.Readers;
 public sealed class ReadAttributeTests
 {
     private const string HostSetup =
-        "var builder = WebApplication.CreateBuilder(); builder.Services.AddEndpointLocking().AddMediatRLocking(); var app = builder.Build();";
+        "var builder = WebApplication.CreateBuilder(); builder.AddRedisLocks(); var app = builder.Build();";
 
     [Theory]
     [InlineData("""app.MapPost("/", [Locked("a"), Idempotent] () => 1);""")]

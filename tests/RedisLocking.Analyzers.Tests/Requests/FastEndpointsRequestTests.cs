@@ -44,7 +44,7 @@ public sealed class FastEndpointsRequestTests
 
     [Theory]
     [InlineData("""{|RL0010:Locked("a")|}""", "")]
-    [InlineData("""Locked("a")""", ".AddEndpointLocking()")]
+    [InlineData("""Locked("a")""", ".AddRedisLocks()")]
     [InlineData("""Locked("a")""", ".BuildServiceProvider().GetService<IMessageLocks>()")]
     public Task FastEndpoints_request_needs_the_endpoint_registration_unless_it_might_be_a_message(string attribute, string call) =>
         Verify.ProgramDiagnosticsAsync(
