@@ -23,5 +23,7 @@ internal sealed class TestLease(LockName name, long token, string? id = null) : 
 
     public ValueTask<bool> ReleaseAsync() => new(!IsLost);
 
+    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

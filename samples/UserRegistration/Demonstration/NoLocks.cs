@@ -1,4 +1,5 @@
 using RedisLocking;
+using RedisLocking.Jobs;
 
 namespace UserRegistration.Demonstration;
 
@@ -17,6 +18,16 @@ public sealed class NoLocks : ILockProvider
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => new NoLock(name);
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => new NoLock(locks[0].Name);
+
+    public IElection Election(LockName name, LeaseOptions? options = null) => throw new NotSupportedException();
+
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException();
+
+    public IDetachedLease Attach(LeaseHandle handle) => throw new NotSupportedException();
+
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     private sealed class NoLock(LockName name) : IDistributedLock
     {
@@ -43,6 +54,8 @@ public sealed class NoLocks : ILockProvider
         }
 
         public ValueTask<bool> ReleaseAsync() => new(true);
+
+        public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

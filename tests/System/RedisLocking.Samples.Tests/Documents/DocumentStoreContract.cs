@@ -58,6 +58,8 @@ public abstract class DocumentStoreContract
 
         public ValueTask<bool> ReleaseAsync() => new(true);
 
+        public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

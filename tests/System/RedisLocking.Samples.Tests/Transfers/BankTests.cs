@@ -112,12 +112,17 @@ public sealed class BankTests
 
         public TimeProvider TimeProvider => store.TimeProvider;
 
+        public IStoreHistory History => store.History;
+
         public ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
         {
             var isAlive = _remainingCalls > 0;
             _remainingCalls--;
             return isAlive ? store.ExecuteAsync(request, cancellationToken) : throw new OperationCanceledException("The process is dead.");
         }
+
+        public ValueTask<RangeReply> ReadRangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
+            store.ReadRangeAsync(request, cancellationToken);
 
         public ISequence Sequence(string name, SequenceOptions? options = null) => store.Sequence(name, options);
     }
