@@ -193,22 +193,4 @@ public sealed class AddRedisLocksSetupTests
 
     [Fact]
     public async Task Analyzer_warns_if_no_setup_method_is_called() => (await (Shop with { Builder = "" }).GetWarningsAsync()).ShouldBe(["RL0010"]);
-
-    [Theory]
-    [InlineData("using FastEndpoints;", "AddIdempotency()", "first: 200, duplicate: 200, runs: 2")]
-    [InlineData("using FastEndpoints;", "AddIdempotency(config => config.InMemoryCacheSize = 1_000_000)", "first: 200, duplicate: 200, runs: 2")]
-    [InlineData("", "AddIdempotency()", "first: 204, duplicate: 204, runs: 2")]
-    [InlineData("", "AddIdempotency(null)", "first: 204, duplicate: 204, runs: 2")]
-    [InlineData("using FastEndpoints;", "AddIdempotency(configure: options => options.Application = \"shop\")", "first: 204, duplicate: 204, runs: 2")]
-    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string directives, string call, string result)
-    {
-        // The endpoint returns 204 if the call resolved to the RedisLocking method, and 200 otherwise.
-        const string Pipeline = """
-            var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
-            app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
-            """;
-        var application = new Application($".{call}", Pipeline) { Directives = directives };
-
-        (await application.RunAsync()).ShouldBe(result);
-    }
 }

@@ -4,12 +4,18 @@ namespace RedisLocking.SetUp.Tests.Applications;
 /// Contains the source of a web application that sends itself <c>POST /</c>, and sends it again while <c>Work.Run</c> is running. It runs in a
 /// separate process, because the startup checks inspect all loaded assemblies.
 /// </summary>
-/// <param name="Services">The calls that follow <c>AddRedisLocking(…)</c>.</param>
+/// <remarks>The first request waits for the second, so an idempotent endpoint must set its wait to zero.</remarks>
+/// <param name="Services">The calls that follow <see cref="Provider"/>.</param>
 /// <param name="Pipeline">Statements that use <c>app</c>.</param>
 /// <param name="Types">Additional type declarations.</param>
 internal sealed record Application(string Services = "", string Pipeline = "", string Types = "")
 {
-    public string Provider { get; init; } = ".AddRedisLocking(args[0], options => options.OperationDeadline = TimeSpan.FromSeconds(20))";
+    /// <summary>A value for <see cref="Provider"/> that registers locks, but doesn't enable the attributes.</summary>
+    public const string OnlyProvider = ".AddInMemoryLocking()";
+
+    /// <summary>Gets the call that registers the lock provider.</summary>
+    public string Provider { get; init; } =
+        ".AddRedisLocks(configure: options => { options.ConnectionString = args[0]; options.OperationDeadline = TimeSpan.FromSeconds(20); })";
 
     /// <summary>Gets the statements that use <c>builder</c>, before the services are added.</summary>
     public string Builder { get; init; } = "";

@@ -7,9 +7,9 @@ public sealed class EndpointTests
     private const string Remedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
 
     private const string Locked = """app.MapPost("/", [Locked("a")] () => Work.Run());""";
-    private const string Idempotent = """app.MapPost("/", [Idempotent] () => Work.Run());""";
+    private const string Idempotent = """app.MapPost("/", [Idempotent(WaitMilliseconds = 0)] () => Work.Run());""";
     private const string RequireLock = """app.MapPost("/", Work.Run).RequireLock("a");""";
-    private const string RequireIdempotency = """app.MapPost("/", Work.Run).RequireIdempotency();""";
+    private const string RequireIdempotency = """app.MapPost("/", Work.Run).RequireIdempotency(new IdempotentAttribute { WaitMilliseconds = 0 });""";
 
     private const string CustomMiddleware = """
         app.Use(async (context, next) =>
@@ -26,7 +26,7 @@ public sealed class EndpointTests
     [MemberData(nameof(Endpoints))]
     public async Task Analyzer_warns_and_startup_fails_if_only_the_provider_is_registered(string endpoint)
     {
-        var application = new Application(Pipeline: endpoint);
+        var application = new Application(Pipeline: endpoint) { Provider = Application.OnlyProvider };
 
         await application.ShouldNotStartAsync(Remedy);
         (await application.GetWarningsAsync()).ShouldBe(["RL0010"]);
@@ -34,25 +34,21 @@ public sealed class EndpointTests
 
     [Theory]
     [MemberData(nameof(Endpoints))]
-    public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) =>
-        new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
+    public Task AddRedisLocks_is_sufficient_to_protect_an_endpoint(string endpoint) =>
+        new Application(Pipeline: endpoint).ShouldBeLockedAsync();
 
     [Fact]
     public Task AddRedisLocks_before_another_provider_protects_an_endpoint() =>
-        new Application(Pipeline: Locked) { Builder = "builder.AddRedisLocks();" }.ShouldBeLockedAsync();
+        new Application(Pipeline: Locked) { Builder = "builder.AddRedisLocks();", Provider = Application.OnlyProvider }.ShouldBeLockedAsync();
 
     [Fact]
     public Task In_memory_locks_that_replace_Redis_in_Production_protect_an_endpoint_and_log_a_warning() =>
-        new Application(".AddInMemoryLocking()", Locked) { Builder = "builder.AddRedisLocks();" }
+        new Application(".AddInMemoryLocking()", Locked)
             .ShouldBeLockedAndLogAsync(60, "AddInMemoryLocking has replaced it in the Production environment");
 
     [Fact]
-    public Task Startup_fails_for_an_idempotent_endpoint_if_only_AddLocking_is_called() =>
-        new Application(".AddLocking()", $"app.UseLocking(); {Idempotent}").ShouldNotStartAsync(Remedy);
-
-    [Fact]
     public Task Startup_error_includes_the_missing_AspNetCore_package() =>
-        new Application(Pipeline: Locked) { OmittedPackage = "RedisLocking.AspNetCore" }
+        new Application(Pipeline: Locked) { Provider = Application.OnlyProvider, OmittedPackage = "RedisLocking.AspNetCore" }
             .ShouldNotStartAsync($"{Remedy} Also add the package RedisLocking.AspNetCore.");
 
     [Fact]
@@ -82,31 +78,29 @@ public sealed class EndpointTests
     public async Task Analyzer_warns_about_an_attribute_without_any_registration() =>
         (await new Application(Pipeline: Locked) { Provider = ".AddOptions()" }.GetWarningsAsync()).ShouldBe(["RL0010"]);
 
-    [Fact]
-    public Task Startup_fails_without_a_lock_provider() =>
-        new Application(".AddEndpointLocking()", Locked) { Provider = "" }.ShouldNotStartAsync("call builder.AddRedisLocks()");
+    [Theory]
+    [InlineData(null)]
+    [InlineData("RedisLocking.AspNetCore")]
+    public Task Startup_error_for_custom_locking_middleware_suggests_the_declaration(string? omittedPackage) =>
+        new Application(Pipeline: CustomMiddleware + Locked) { Provider = Application.OnlyProvider, OmittedPackage = omittedPackage }
+            .ShouldNotStartAsync("[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]");
 
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
-    public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? omittedPackage)
-    {
-        var application = new Application(Pipeline: CustomMiddleware + Locked) { OmittedPackage = omittedPackage };
-
-        var log = await application.RunAsync();
-
-        log.ShouldEndWith(ApplicationRuns.RanOnce);
-        log.ShouldContain("[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]");
-        (await application.GetWarningsAsync()).ShouldBeEmpty();
-    }
-
-    [Fact]
-    public Task ReadsLockAttributes_suppresses_the_warning_for_custom_middleware() =>
-        new Application(Pipeline: CustomMiddleware + Locked) { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }
-            .ShouldBeLockedAsync();
+    public Task ReadsLockAttributes_lets_custom_middleware_lock_the_endpoint(string? omittedPackage) =>
+        new Application(Pipeline: CustomMiddleware + Locked)
+        {
+            OmittedPackage = omittedPackage,
+            Provider = Application.OnlyProvider,
+            Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]",
+        }.ShouldBeLockedAsync();
 
     [Fact]
     public Task ReadsLockAttributes_for_other_places_does_not_suppress_the_endpoint_error() =>
-        new Application(Pipeline: Locked) { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }
-            .ShouldNotStartAsync(Remedy);
+        new Application(Pipeline: Locked)
+        {
+            Provider = Application.OnlyProvider,
+            Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]",
+        }.ShouldNotStartAsync(Remedy);
 }

@@ -25,6 +25,7 @@ public sealed class FencedTests
     {
         var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
         {
+            Provider = Application.OnlyProvider,
             Directives = Declaration,
             OmittedPackage = omittedPackage,
         };
@@ -35,7 +36,7 @@ public sealed class FencedTests
 
     [Fact]
     public Task Startup_fails_for_a_fenced_endpoint_without_the_EF_Core_package() =>
-        new Application(".AddEndpointLocking()", """app.MapPost("/", [Locked("a"), Fenced] () => Work.Run());""")
+        new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced] () => Work.Run());""")
         { OmittedPackage = "RedisLocking.EntityFrameworkCore" }.ShouldNotStartAsync("Add the package RedisLocking.EntityFrameworkCore");
 
     [Fact]
@@ -47,5 +48,6 @@ public sealed class FencedTests
                 [Locked("a"), Fenced<int>] public record Pay : IRequest;
                 public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
                 """)
-        { Directives = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("has the [Fenced] attribute, but the locking behavior is not registered");
+        { Provider = Application.OnlyProvider, Directives = $"using MediatR; {Declaration}" }
+            .ShouldFailTheRequestAsync("has the [Fenced] attribute, but the locking behavior is not registered");
 }

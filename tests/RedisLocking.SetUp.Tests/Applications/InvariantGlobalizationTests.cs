@@ -6,7 +6,7 @@ public sealed class InvariantGlobalizationTests
 {
     private const string Warning = "warn: RedisLocking.SetUp[2]";
 
-    private static readonly Application Endpoints = new(".AddEndpointLocking()")
+    private static readonly Application Endpoints = new()
     {
         Pipeline = """
             app.MapPost("/", [Locked("a:{header:Host|lower}")] () => Work.Run());

@@ -5,22 +5,21 @@ namespace RedisLocking.SetUp.Tests.Applications;
 public sealed class MediatRTests
 {
     private const string Remedy = "Call builder.AddRedisLocks(). If you register another lock provider, register it after that call.";
+    private const string AddLocks = ".AddRedisLocks().AddInMemoryLocking()";
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";
     private const string AddMediatRWithLocks = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>().AddLocking())";
     private const string Locked = """[Locked("order:{Id}")]""";
 
-    [Theory]
-    [InlineData(AddMediatR)]
-    [InlineData(AddMediatR + ".AddLocking()")] // The parenthesis is in the wrong place.
-    public async Task Analyzer_warns_and_the_request_fails_without_the_locking_behavior(string services)
+    [Fact]
+    public async Task Analyzer_warns_and_the_request_fails_without_the_locking_behavior()
     {
-        await CreateShop(services).ShouldFailTheRequestAsync(Remedy);
-        (await CreateShop(services).GetWarningsAsync()).ShouldBe(["RL0010"]);
+        await CreateShop(AddMediatR).ShouldFailTheRequestAsync(Remedy);
+        (await CreateShop(AddMediatR).GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
 
     [Theory]
-    [InlineData(AddMediatR + ".AddMediatRLocking()")]
-    [InlineData(".AddMediatRLocking()" + AddMediatR)]
+    [InlineData(AddMediatR + AddLocks)]
+    [InlineData(AddLocks + AddMediatR)]
     [InlineData(AddMediatRWithLocks)]
     [InlineData(AddMediatR + ".AddSingleton(typeof(IPipelineBehavior<,>), typeof(LockingBehavior<,>))")]
     public Task Every_registration_of_the_locking_behavior_locks_the_request(string services) => CreateShop(services).ShouldBeLockedAsync();
@@ -89,11 +88,11 @@ public sealed class MediatRTests
             .ShouldNotStartAsync($"{Remedy} Also add the package RedisLocking.MediatR.");
 
     [Fact]
-    public Task An_application_that_removes_the_behavior_does_not_start() =>
-        (CreateShop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with
+    public Task Request_fails_if_the_application_removes_the_locking_behavior() =>
+        (CreateShop(AddMediatRWithLocks + ".RemoveAll(typeof(IPipelineBehavior<,>))") with
         {
             Directives = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;",
-        }).ShouldNotStartAsync(Remedy);
+        }).ShouldFailTheRequestAsync(Remedy);
 
     [Fact]
     public Task Locked_stream_request_fails_without_the_locking_behavior() =>
@@ -107,7 +106,7 @@ public sealed class MediatRTests
                 public async System.Collections.Generic.IAsyncEnumerable<int> Handle(Pay request, CancellationToken ct) { await Work.Run(); yield return 1; }
             }
             """)
-        { Directives = "using MediatR;" }.ShouldFailTheRequestAsync(Remedy);
+        { Provider = Application.OnlyProvider, Directives = "using MediatR;" }.ShouldFailTheRequestAsync(Remedy);
 
     [Theory]
     [InlineData("", Locked, "put it on the request")]
@@ -123,9 +122,9 @@ public sealed class MediatRTests
     [Fact]
     public async Task Idempotent_attribute_works_after_it_is_moved_from_the_request_to_its_endpoint()
     {
-        var shop = CreateShop($".AddEndpointLocking(){AddMediatRWithLocks}", onRequest: "") with
+        var shop = CreateShop(AddLocks + AddMediatR, onRequest: "") with
         {
-            Pipeline = """app.MapPost("/", [Idempotent] (ISender sender) => sender.Send(new Pay(1)));""",
+            Pipeline = """app.MapPost("/", [Idempotent(WaitMilliseconds = 0)] (ISender sender) => sender.Send(new Pay(1)));""",
         };
 
         (await shop.RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
@@ -137,7 +136,7 @@ public sealed class MediatRTests
         (await CreateShop(AddMediatRWithLocks, onHandle: Locked).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
     [Fact]
-    public async Task Custom_locking_behavior_works_and_can_be_declared()
+    public async Task Request_with_a_custom_locking_behavior_fails_until_that_is_declared()
     {
         const string declaration = "[assembly: ReadsLockAttributes(AttributePlaces.MediatRRequests)]";
         var shop = CreateShop(AddMediatR + ".AddSingleton<IPipelineBehavior<Pay, Unit>, Own>()");
@@ -156,16 +155,14 @@ public sealed class MediatRTests
                 """,
         };
 
-        var log = await shop.RunAsync();
-
-        log.ShouldEndWith(ApplicationRuns.RanOnce);
-        log.ShouldContain(declaration);
+        await shop.ShouldFailTheRequestAsync(declaration);
         await (shop with { Directives = shop.Directives + declaration }).ShouldBeLockedAsync();
     }
 
     private static Application CreateShop(string services, string onRequest = Locked, string onHandle = "") => new()
     {
         Directives = "using MediatR;",
+        Provider = Application.OnlyProvider,
         Services = services,
         Pipeline = """
             app.MapPost("/", async (ISender sender) =>

@@ -31,7 +31,7 @@ public sealed class OtherConnectionTests
             .ShouldBeLockedAsync();
 
     private static Application CreateShop(string type) => new(
-        ".AddEndpointLocking().AddDbContext<ShopDb>(options => options.UseNpgsql())",
+        ".AddDbContext<ShopDb>(options => options.UseNpgsql())",
         """app.MapPost("/", [Locked("a")] () => Work.Run());""",
         "public class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options);" + type)
     {

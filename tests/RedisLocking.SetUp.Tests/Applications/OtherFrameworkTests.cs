@@ -9,13 +9,13 @@ public sealed class OtherFrameworkTests
 
     [Theory]
     [InlineData("""[Locked("a")]""")]
-    [InlineData("[Idempotent]")]
+    [InlineData("[Idempotent(WaitMilliseconds = 0)]")]
     public async Task Startup_fails_for_an_attribute_on_a_FastEndpoints_class_until_the_remedy_is_applied(string attribute)
     {
         var shop = new Application
         {
             Directives = "using FastEndpoints;",
-            Services = ".AddEndpointLocking().AddFastEndpoints()",
+            Services = ".AddFastEndpoints()",
             Pipeline = "app.UseFastEndpoints();",
             Types = $$"""
                 {{attribute}} public class Pay : EndpointWithoutRequest
@@ -57,7 +57,7 @@ public sealed class OtherFrameworkTests
     [InlineData("Services", """public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""")]
     public async Task Analyzer_warns_about_an_unenforced_attribute_until_its_place_is_declared(string place, string types)
     {
-        var shop = new Application(".AddEndpointLocking().AddMediatRLocking()", Types: types);
+        var shop = new Application(Types: types);
 
         (await shop.GetWarningsAsync()).ShouldBe(["RL0009"]);
 

@@ -89,8 +89,8 @@ public sealed class FastEndpointsTests
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();
-        var services = builder.Services.AddInMemoryLocking().AddProblemDetails().AddEndpointsApiExplorer()
-            .AddEndpointLocking(idempotency: options => options.AddPolicy("at-most-once", new IdempotencyPolicy { AtMostOnce = true }));
+        var services = builder.Services.AddRedisLocks().AddInMemoryLocking().AddProblemDetails().AddEndpointsApiExplorer()
+            .Configure<IdempotencyOptions>(options => options.AddPolicy("at-most-once", new IdempotencyPolicy { AtMostOnce = true }));
         services.AddFastEndpoints(options =>
         {
             options.DisableAutoDiscovery = true;

@@ -65,10 +65,7 @@ public sealed class FencedMessageTests
             if (usesAddLocking)
                 configuration.AddLocking();
         });
-        if (!usesAddLocking)
-            builder.Services.AddMediatRLocking();
-
-        AddDatabase(builder.Services).AddEndpointLocking();
+        AddDatabase(builder.Services.AddRedisLocks());
         await using var app = builder.Build();
         app.MapPost("/", [Idempotent, Fenced] async (ISender sender, IMessageLocks messages) =>
         {

@@ -26,7 +26,7 @@ public sealed class WrappedProviderTests
         });
         await using var legacyLocks = new InMemoryLockProvider();
         await inner.InitializeAsync();
-        var registered = new ServiceCollection().AddLogging().AddRedisLocking(redis.ConnectionString);
+        var registered = new ServiceCollection().AddLogging().AddRedisLocks(configure: options => options.ConnectionString = redis.ConnectionString);
         if (usesTogetherWith)
             registered.AddSingleton<ILockProvider>(inner).TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(legacyLocks));
         else

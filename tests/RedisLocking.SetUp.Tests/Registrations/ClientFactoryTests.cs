@@ -26,7 +26,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Endpoints_work_once_the_client_factory_succeeds(bool placesMiddleware)
     {
-        await using var app = await StartAsync(services => services.AddSingleton(Connect).AddRedisLocking(UseLongDeadline).AddEndpointLocking(), built =>
+        await using var app = await StartAsync(services => services.AddSingleton(Connect).AddRedisLocks(connectionName: null, UseLongDeadline), built =>
         {
             if (placesMiddleware)
                 built.UseIdempotency().UseLocking();
@@ -47,7 +47,8 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     [Fact]
     public async Task Job_runs_once_the_client_factory_succeeds()
     {
-        await using var app = await StartAsync(services => services.AddRedisLocking(Connect).AddCronJob<Work>("report", "* * * * * *"));
+        await using var app = await StartAsync(
+            services => services.AddSingleton(Connect).AddRedisLocks(connectionName: null).AddCronJob<Work>("report", "* * * * * *"));
 
         _isRedisUnavailable = false;
         await _work.HasRun.WithTestTimeout();
@@ -70,8 +71,8 @@ public sealed class ClientFactoryTests : IAsyncLifetime
         var connected = new TaskCompletionSource<IConnectionMultiplexer>();
 
         await using var app = await StartAsync(
-            services => services.AddRedisLocking(_ => connected.Task.GetAwaiter().GetResult())
-                .AddEndpointLocking().AddCronJob<Work>("report", "@daily").AddLeaderElectedService<Work>("leader"),
+            services => services.AddSingleton(_ => connected.Task.GetAwaiter().GetResult()).AddRedisLocks(connectionName: null)
+                .AddCronJob<Work>("report", "@daily").AddLeaderElectedService<Work>("leader"),
             MapEndpoints);
 
         connected.SetCanceled(); // Unblocks the factory.
@@ -80,7 +81,9 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     [Fact]
     public async Task Startup_fails_for_an_invalid_endpoint_even_if_Redis_is_unavailable() =>
         await Should.ThrowAsync<InvalidOperationException>(
-            () => StartAsync(services => services.AddRedisLocking(Connect).AddEndpointLocking(), app => app.MapPost("/", () => "").RequireLock("{")));
+            () => StartAsync(
+                services => services.AddSingleton(Connect).AddRedisLocks(connectionName: null),
+                app => app.MapPost("/", () => "").RequireLock("{")));
 
     [Fact]
     public async Task Startup_fails_for_an_invalid_job_if_the_client_is_already_connected()
@@ -89,7 +92,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
 
         // The job's TTL exceeds RestartHoldOff. Resolving the provider before startup connects the client.
         await Should.ThrowAsync<ArgumentException>(() => StartAsync(
-            services => services.AddRedisLocking(Connect, options => options.RestartHoldOff = TimeSpan.FromMinutes(1))
+            services => services.AddSingleton(Connect).AddRedisLocks(connectionName: null, options => options.RestartHoldOff = TimeSpan.FromMinutes(1))
                 .AddCronJob<Work>("report", "@daily", options => options.Lease = new LeaseOptions { Ttl = TimeSpan.FromHours(1) }),
             app => app.Services.GetRequiredService<ILockProvider>()));
     }

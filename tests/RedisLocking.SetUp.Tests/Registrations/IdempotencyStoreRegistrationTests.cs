@@ -41,7 +41,7 @@ public sealed class IdempotencyStoreRegistrationTests
         calls.Split(' ').Aggregate<string, IServiceCollection>(new ServiceCollection(), (services, call) => call switch
         {
             "own" => services.AddSingleton(_customStore),
-            "redis" => services.AddRedisLocking(Redis),
+            "redis" => services.AddRedisLocks(configure: options => options.ConnectionString = Redis),
             "memory" => services.AddInMemoryLocking(),
             "test" => services.AddTestLocking(),
             "together" => services.TogetherWith(_ => Substitute.For<RedLockNet.IDistributedLockFactory>()),

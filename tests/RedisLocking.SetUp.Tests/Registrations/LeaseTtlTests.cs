@@ -18,7 +18,7 @@ public sealed class LeaseTtlTests
         await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
         var services = new ServiceCollection();
         if (redis is not null)
-            services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
+            services.AddRedisLocks(configure: options => UseServer(options, redis));
         else if (provider == "memory")
             services.AddInMemoryLocking();
         else
@@ -31,5 +31,11 @@ public sealed class LeaseTtlTests
         lease.Parts[0].Ttl.ShouldBe(LeaseOptions.DefaultTtl);
         lease.Parts[1].Ttl.ShouldBe(ShortTtl);
         lease.Ttl.ShouldBe(ShortTtl);
+    }
+
+    private static void UseServer(RedisLockOptions options, RedisServer redis)
+    {
+        options.ConnectionString = redis.ConnectionString;
+        options.OperationDeadline = TestTimeouts.ServerCall;
     }
 }

@@ -103,11 +103,7 @@ internal sealed class RecordedApplication(StartupScenario scenario, bool usesLib
         if (!usesLibrary)
             return;
 
-        if (scenario.UsesAddRedisLocks)
-            services.AddRedisLocks();
-        else
-            services.AddRedisLocking().AddMediatRLocking();
-
+        services.AddRedisLocks();
         if (scenario.UsesTestLocking)
             services.AddTestLocking();
         else
@@ -116,13 +112,8 @@ internal sealed class RecordedApplication(StartupScenario scenario, bool usesLib
 
     private void AddFence(IServiceCollection services)
     {
-        if (!usesLibrary)
-            return;
-
-        if (scenario.UsesAddFence)
+        if (usesLibrary)
             services.AddFence<FencedDb>();
-        else
-            services.AddFencing<FencedDb>();
     }
 
     private void AddBackgroundWork(IServiceCollection services)

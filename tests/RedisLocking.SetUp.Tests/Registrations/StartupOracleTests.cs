@@ -32,21 +32,19 @@ public sealed class StartupOracleTests
     {
         // The host validates these options.
         _ = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().CurrentValue;
-        if (scenario.UsesAddRedisLocks)
-            _ = services.GetRequiredService<IOptionsMonitor<LockingOptions>>().CurrentValue;
+        _ = services.GetRequiredService<IOptionsMonitor<LockingOptions>>().CurrentValue;
 
         // The host constructs all hosted services and startup filters, with their dependencies, before it starts the first service.
-        if (scenario is { IsWebApplication: true, UsesAddRedisLocks: true })
+        if (scenario.IsWebApplication)
             _ = services.GetRequiredService<IOptions<LockingOptions>>().Value;
         if (scenario.HasJob)
             _ = services.GetRequiredService<IOptions<JobSchedulerOptions>>().Value;
         if (scenario.HasElection)
             _ = services.GetRequiredService<RecordedApplication.Leader>();
-        if (scenario.UsesAddFence)
-            _ = services.GetRequiredService<IOptions<FencingCleanupOptions>>().Value;
+        _ = services.GetRequiredService<IOptions<FencingCleanupOptions>>().Value;
 
         // A worker could otherwise save through this context without a fence.
-        if (scenario is { FencedContext: StartupScenario.ContextKind.ApplicationOptions, UsesAddFence: true, UsesTestLocking: false })
+        if (scenario is { FencedContext: StartupScenario.ContextKind.ApplicationOptions, UsesTestLocking: false })
             RecordedApplication.UseContext<RecordedApplication.FencedDb>(services);
     }
 }

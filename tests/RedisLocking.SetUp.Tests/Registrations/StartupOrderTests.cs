@@ -36,13 +36,10 @@ public sealed class StartupOrderTests
         _worker.HasStarted.ShouldBeFalse();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Missing_connection_string_fails_the_startup_after_the_previous_hosted_services(bool usesAddRedisLocks)
+    [Fact]
+    public async Task Missing_connection_string_fails_the_startup_after_the_previous_hosted_services()
     {
-        using var host = Build(services =>
-            _ = usesAddRedisLocks ? services.AddRedisLocks() : services.AddRedisLocking().AddSingleton("title").AddCronJob<Report>("report", Yearly));
+        using var host = Build(services => services.AddRedisLocks());
 
         (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain("no Redis connection configured");
 

@@ -19,11 +19,6 @@ internal sealed record StartupScenario(int Seed)
 
     public ContextKind OtherContext { get; private init; }
 
-    /// <summary>Gets a value indicating whether the application calls <c>AddFence</c> instead of <c>AddFencing</c>.</summary>
-    public bool UsesAddFence { get; private init; }
-
-    public bool UsesAddRedisLocks { get; private init; }
-
     public bool UsesTestLocking { get; private init; }
 
     public bool UsesContextBeforeStart { get; private init; }
@@ -44,8 +39,6 @@ internal sealed record StartupScenario(int Seed)
         {
             FencedContext = kinds[seed % kinds.Length],
             OtherContext = kinds[random.Next(kinds.Length)],
-            UsesAddFence = IsChosen(percent: 60),
-            UsesAddRedisLocks = IsChosen(percent: 60),
             UsesTestLocking = IsChosen(percent: 25),
             UsesContextBeforeStart = IsChosen(percent: 25),
             IsWebApplication = IsChosen(percent: 30),
