@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.AspNetCore.Tests.Hosting;
 
@@ -51,6 +52,17 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
         var fakeLocks = locks.Cast<FakeLock>().ToList();
         return new FakeLock(this, _locks.AllOf(fakeLocks.ConvertAll(part => part.Inner)), fakeLocks[0].Options);
     }
+
+    public IElection Election(LockName name, LeaseOptions? options = null) => _locks.Election(name, options);
+
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => _locks.Job(name, options);
+
+    public IDetachedLease Attach(LeaseHandle handle) => _locks.Attach(handle);
+
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => _locks.OpenSessionAsync(cancellationToken);
+
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        _locks.OpenSessionAsync(ttl, cancellationToken);
 
     /// <summary>Signals to the holder of the lock that its lease is lost.</summary>
     public void Lose(string name) => _held[name].Lose();
@@ -134,6 +146,9 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
 
             return !_lost.IsCancellationRequested;
         }
+
+        public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+            inner.DetachAsync(ttl, cancellationToken);
 
         public async ValueTask DisposeAsync() => await ReleaseAsync();
     }

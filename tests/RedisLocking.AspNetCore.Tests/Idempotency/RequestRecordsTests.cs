@@ -104,6 +104,8 @@ public sealed class RequestRecordsTests : IDisposable
 
         public ValueTask<bool> ReleaseAsync() => new(true);
 
+        public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }
