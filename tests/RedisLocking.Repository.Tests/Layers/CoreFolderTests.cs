@@ -7,13 +7,12 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed partial class CoreFolderTests
 {
     private const string Folder = "src/RedisLocking.Core/";
-    private const string FileWithReleasedNamespace = $"{Folder}Requests/Transactions/IRequiresRegistration.cs";
 
     /// <summary>The next test relies on this: a project can't use a type without importing the namespace of its folder.</summary>
     [Fact]
     public void Core_namespaces_match_their_folders() => RepositoryFiles.Find(Folder, "*.cs")
         .Where(file => !RepositoryFiles.Read(file).Contains($"namespace {GetExpectedNamespace(file)};", StringComparison.Ordinal))
-        .ShouldBe([FileWithReleasedNamespace]);
+        .ShouldBeEmpty();
 
     [Fact]
     public void Core_folders_are_used_by_exactly_the_documented_projects()
