@@ -5,10 +5,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Warns about attributes on interactive Blazor pages, whose events aren't HTTP requests to the page's endpoint.</summary>
+/// <summary>Reports attributes on interactive Blazor pages, whose events aren't HTTP requests to the page's endpoint.</summary>
 internal static class InteractivePages
 {
     public static void Check(IServiceProvider services, IEnumerable<Endpoint> guarded)
@@ -21,19 +22,26 @@ internal static class InteractivePages
         if (pages.Count == 0)
             return;
 
-        var logger = services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!);
-        if (logger is null)
-            return;
+        UnenforcedAttributeUsage.ThrowIfUnenforced(pages.Where(IsInteractive).Select(CreateError));
 
         // The render mode of the router or a child component is set in Razor markup, so it isn't visible in metadata. Any page might therefore be
         // interactive if the application registers a render mode.
-        var hasRenderModes = services.GetServices<RenderModeEndpointProvider>().Any();
-        foreach (var page in pages)
-        {
-            if (page.IsDefined(typeof(RenderModeAttribute), inherit: true))
-                logger.PageIsInteractive(page.FullName!);
-            else if (hasRenderModes && !page.IsDefined(typeof(ExcludeFromInteractiveRoutingAttribute), inherit: true))
-                logger.PageMayBeInteractive(page.FullName!);
-        }
+        if (!services.GetServices<RenderModeEndpointProvider>().Any())
+            return;
+
+        var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(InteractivePages).FullName!);
+        foreach (var page in pages.Where(MayBecomeInteractive))
+            logger.PageMayBeInteractive(page.FullName!);
     }
+
+    private static bool IsInteractive(Type page) => page.IsDefined(typeof(RenderModeAttribute), inherit: true);
+
+    private static bool MayBecomeInteractive(Type page) =>
+        !IsInteractive(page) && !page.IsDefined(typeof(ExcludeFromInteractiveRoutingAttribute), inherit: true);
+
+    private static UnenforcedAttributeUsage CreateError(Type page) => new(
+        AttributePlaces.Services,
+        UnenforcedAttributeUsage.Locked,
+        $"The page {page.FullName} is interactive, so its lock attributes do not apply to its event handlers. {RequestLog.LockInHandler}. "
+        + "If you call RequireLock or RequireIdempotency, select only the static pages with ForRoute.");
 }

@@ -77,7 +77,7 @@ public sealed class DoubleClickTests
     public async Task A_Blazor_form_is_replayed_although_antiforgery_has_read_it()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(TokenAsKey),
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().ForRoute("/club").RequireIdempotency(TokenAsKey),
             services => services.AddRedisLocksWithTestProvider().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "club");
         await form.SendAsync("chess");
@@ -93,7 +93,7 @@ public sealed class DoubleClickTests
     public async Task Blazor_form_with_streaming_rendering_is_replayed()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(TokenAsKey),
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().ForRoute("/streamed").RequireIdempotency(TokenAsKey),
             services => services.AddRedisLocksWithTestProvider().AddSingleton<SeenValue>().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "streamed");
 

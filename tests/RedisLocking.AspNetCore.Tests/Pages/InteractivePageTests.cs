@@ -11,7 +11,23 @@ namespace RedisLocking.AspNetCore.Tests.Pages;
 public sealed class InteractivePageTests
 {
     [Theory]
-    [InlineData("/interactive", false, LogEventIds.PageIsInteractive)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Startup_fails_for_a_lock_or_idempotency_on_an_interactive_page(bool isIdempotent)
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
+            app =>
+            {
+                var page = app.MapRazorComponents<Club>().DisableLocking().ForRoute("/interactive");
+                _ = isIdempotent ? page.RequireIdempotency() : page.RequireLock("a");
+            },
+            services: services => services.AddRazorComponents()));
+
+        failure.Message.ShouldStartWith($"The page {typeof(Interactive).FullName} is interactive");
+        failure.Message.ShouldContain("TryAcquireAsync");
+    }
+
+    [Theory]
     [InlineData("/routed", true, LogEventIds.PageMayBeInteractive)]
     [InlineData("/routed", false, null)]
     [InlineData("/static", true, null)]
