@@ -1,9 +1,3 @@
-using System.Reflection;
-using Microsoft.AspNetCore.Components.Endpoints;
-using Microsoft.AspNetCore.Mvc.Controllers;
-using Microsoft.AspNetCore.Mvc.RazorPages;
-using Microsoft.AspNetCore.SignalR;
-
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>
@@ -24,15 +18,18 @@ internal static class EffectiveAttribute<TOn, TOff>
     {
         var last = metadata.OfType<TOn>().LastOrDefault();
         var mayBeDisabled = last is not null && metadata.OfType<TOff>().Any();
-        return mayBeDisabled ? FindEffectiveSetting(metadata) as TOn : last;
+        return mayBeDisabled ? GetSettingsByPrecedence(metadata)[^1] as TOn : last;
     }
 
-    // ASP.NET Core lists the inherited attributes of a member after its declared ones, so a base class would override its derived class.
-    // Such inherited settings are therefore removed before the last one is selected. A setting is a TOn or a TOff attribute.
-    private static object FindEffectiveSetting(IReadOnlyList<object> metadata)
+    /// <summary>Gets the <typeparamref name="TOn"/> and <typeparamref name="TOff"/> attributes, from the lowest precedence to the highest.</summary>
+    /// <remarks>
+    /// ASP.NET Core lists the inherited attributes of a member after its declared ones, so a base class would override its derived class. Such
+    /// inherited settings are therefore omitted.
+    /// </remarks>
+    public static List<object> GetSettingsByPrecedence(IReadOnlyList<object> metadata)
     {
         var settings = GetSettings(metadata);
-        foreach (var member in metadata.SelectMany(GetMembers).Distinct())
+        foreach (var member in EndpointMembers.FromMetadata(metadata))
         {
             // Look for a member that has two settings. Unless the member declares both, the second one is inherited and must be removed.
             if (GetSettings(member.GetCustomAttributes(inherit: true)) is not [var derived, var inherited])
@@ -43,7 +40,7 @@ internal static class EffectiveAttribute<TOn, TOff>
                 RemoveInherited(settings, derived.GetType(), inherited.GetType());
         }
 
-        return settings[^1];
+        return settings;
     }
 
     // Reflection creates new attribute instances on each call, so the pair is identified by its types.
@@ -63,15 +60,4 @@ internal static class EffectiveAttribute<TOn, TOff>
     }
 
     private static List<object> GetSettings(IEnumerable<object> metadata) => [.. metadata.Where(static item => item is TOn or TOff)];
-
-    private static MemberInfo[] GetMembers(object metadata) => metadata switch
-    {
-        ControllerActionDescriptor action => [action.ControllerTypeInfo, action.MethodInfo],
-        CompiledPageActionDescriptor page => [page.HandlerTypeInfo],
-        ComponentTypeMetadata component => [component.Type],
-        HubMetadata hub => [hub.HubType],
-        MethodInfo handler => [handler],
-        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.GetMembers(metadata),
-        _ => [],
-    };
 }

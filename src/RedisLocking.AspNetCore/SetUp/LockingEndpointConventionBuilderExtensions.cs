@@ -14,7 +14,10 @@ public static class LockingEndpointConventionBuilderExtensions
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="templates">One or more lock names in <see cref="LockTemplate"/> syntax. Either all locks are acquired or none.</param>
-    /// <remarks>Only the last lock setting of an endpoint applies, so specify all its locks in one call.</remarks>
+    /// <remarks>
+    /// Only the last lock setting of an endpoint applies, so specify all its locks in one call. If that omits a lock of another setting, the
+    /// application fails to start unless you pass an attribute that sets <see cref="LockedAttribute.Replaces"/>.
+    /// </remarks>
     public static TBuilder RequireLock<TBuilder>(this TBuilder builder, params string[] templates)
         where TBuilder : IEndpointConventionBuilder =>
         builder.RequireLock(new LockedAttribute(templates));

@@ -136,6 +136,14 @@ public sealed class GrpcTests
         app.Locks.Acquired.ShouldBe([target]);
     }
 
+    [Fact]
+    public async Task Startup_fails_if_a_gRPC_method_drops_the_lock_of_its_service_or_base_method()
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapGrpcService<OverridingMethod>()));
+
+        failure.Message.ShouldContain("""It would acquire "derived" but not "base", "class", because""");
+    }
+
     private static Task<TestApp> StartAsync(string template = "stock") =>
         StartAsync(app => app.MapGrpcService<StockService>().RequireLock(new LockedAttribute(template) { WhenValueIsMissing = WhenValueIsMissing.Reject }));
 
@@ -173,6 +181,19 @@ public sealed class GrpcTests
     private sealed class LockedMethod : UnlockedMethod
     {
         [Locked("method")]
+        public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
+    }
+
+    private class OverriddenMethod : Stock.StockBase
+    {
+        [Locked("base")]
+        public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
+    }
+
+    [Locked("class")]
+    private sealed class OverridingMethod : OverriddenMethod
+    {
+        [Locked("derived")]
         public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
     }
 

@@ -17,6 +17,20 @@ public sealed class FastEndpointsAdviceTests
         await CreateShop("""[Locked("a", "b")]""").ShouldBeLockedAsync();
     }
 
+    [Fact]
+    public async Task Startup_fails_for_a_request_class_that_drops_the_lock_of_its_base_until_it_sets_Replaces()
+    {
+        await CreateShopWithBaseRequest("""[Locked("b")]""").ShouldNotStartAsync("""It would acquire "b" but not "a", because""");
+
+        await CreateShopWithBaseRequest("""[Locked("b", Replaces = true)]""").ShouldBeLockedAsync();
+
+        static Application CreateShopWithBaseRequest(string attribute)
+        {
+            var shop = CreateShop(requestAttribute: $$"""[Locked("a")] public abstract class Request; {{attribute}}""");
+            return shop with { Types = shop.Types.Replace("class Order", "class Order : Request", StringComparison.Ordinal) };
+        }
+    }
+
     [Theory]
     [InlineData(UntypedRoute, UnknownTypeEventId)]
     [InlineData(TypedRoute, RawValueEventId)]
