@@ -62,7 +62,7 @@ public sealed class FilterShapeTests
         [HttpPost("async-around-sync"), AsyncScope, SyncScope(Order = 1)]
         public IActionResult InOuterAsyncFilter([ModelBinder<LoweringBinder>] string name) => Ok(Query());
 
-        [HttpPost("throw"), Locked("{ids}"), ReportScope]
+        [HttpPost("throw"), Locked("{ids}", Replaces = true), ReportScope]
         public IActionResult Fail(int[] ids)
         {
             Scope.Value = "action";

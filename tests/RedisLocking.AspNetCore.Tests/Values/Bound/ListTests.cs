@@ -81,7 +81,8 @@ public sealed class ListTests
     public async Task A_request_with_a_valid_list_is_rejected_with_the_placeholder_that_is_missing()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapPost("/", [Locked("order:{body:ids}", "coupon:{body:coupon}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (Batch batch) => "ran"));
+            app => app.MapPost("/", [Locked("order:{body:ids}", "coupon:{body:coupon}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (Batch batch) =>
+                "ran"));
 
         var problem = await (await app.Http.PostJsonAsync("", """{"ids":[7,8]}""")).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
 
