@@ -94,6 +94,29 @@ public sealed class WrapperTests : IAsyncDisposable
         failure.Message.ShouldContain("Numbered: [Locked] sets Inner to a collection or a scalar value");
     }
 
+    [Fact]
+    public async Task Wrapper_of_a_list_throws_instead_of_running_without_the_locks_of_its_elements()
+    {
+        var hasRun = false;
+        _app.Handle<Identified<Plain[]>, string>(_ => $"{hasRun = true}");
+        var wrapper = new Identified<Plain[]>([new Plain("a", () => Task.CompletedTask)]);
+
+        var sent = await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(wrapper));
+        var run = await Should.ThrowAsync<InvalidOperationException>(() => _app.Get<IMessageLocks>().RunAsync(wrapper, _ => Task.FromResult(hasRun = true)));
+
+        sent.Message.ShouldContain("sets Inner to a collection");
+        run.Message.ShouldContain("sets Inner to a collection");
+        hasRun.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Generic_wrapper_accepts_an_unlocked_request_that_is_a_collection()
+    {
+        _app.Handle<Identified<Rows>, string>(_ => "done");
+
+        (await _app.Sender.Send(new Identified<Rows>([]))).ShouldBe("done");
+    }
+
     private static Identified<IRequest<string>> Wrap(IRequest<string> command) => new(command);
 
     [Locked(Inner = nameof(Command))]
@@ -106,6 +129,8 @@ public sealed class WrapperTests : IAsyncDisposable
     private sealed record Numbered(Guid? Id) : IRequest<string>;
 
     private sealed record Unlocked : IRequest<string>;
+
+    private sealed class Rows : List<int>, IRequest<string>;
 
     [Locked(Inner = "Request")]
     private sealed record Misnamed(Plain Command) : IRequest<string>;

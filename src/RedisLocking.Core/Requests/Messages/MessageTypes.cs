@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 
 namespace RedisLocking.Core.Requests.Messages;
@@ -20,6 +22,16 @@ internal static class MessageTypes
         if (locked.Inner is not null)
             return true;
         return locked.Templates.Any(static text => LockTemplate.TryParse(text, out var template) && template.Placeholders.Any(HttpCaller.ProvidesValue));
+    }
+
+    /// <summary>Determines whether the type is a collection or a scalar value instead of a message, so that a wrapper can't use its locks.</summary>
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
+    public static bool IsCollectionOrScalar(this Type declaredType)
+    {
+        // A generic wrapper also receives requests without a lock, which can derive from a list.
+        var type = Nullable.GetUnderlyingType(declaredType) ?? declaredType;
+        var isMessage = type.HasLock() || type.GetInterface("MediatR.IBaseRequest") is not null;
+        return !isMessage && (type.IsPrimitive || type.IsAssignableTo(typeof(IFormattable)) || type.IsAssignableTo(typeof(IEnumerable)));
     }
 
     public static bool IsFenced(this Type type) => type.IsDefined(typeof(IFencedWork), inherit: true);
