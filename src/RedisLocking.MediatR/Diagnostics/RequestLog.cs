@@ -27,8 +27,4 @@ internal static partial class RequestLog
         + "Their reads and commits are not protected. With Autofac, call Populate before you register behaviors. To run a behavior outside "
         + "the lock intentionally, add it in AddMediatR and call cfg.AddLocking() after it")]
     public static partial void BehaviorsPrecedeLock(this ILogger logger, string behaviors, string request);
-
-    [LoggerMessage(7, LogLevel.Error,
-        "AddRedisLocks was not notified that the host was built, so generic [Locked] requests run without their locks. Call AddLocking() in AddMediatR")]
-    public static partial void OpenBehaviorMissing(this ILogger logger);
 }

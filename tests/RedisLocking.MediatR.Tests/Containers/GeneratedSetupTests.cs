@@ -72,28 +72,23 @@ public sealed class GeneratedSetupTests
         provider.GetRequiredService<PipelineTrace>().Steps.ShouldBe([("TracedHandler", true)]);
     }
 
-    [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public async Task Startup_without_the_HostBuilding_event_logs_an_error_unless_AddLocking_is_called(bool callsAddLocking, int expectedErrors)
+    [Fact]
+    public async Task Startup_without_the_HostBuilding_event_fails_unless_AddLocking_is_called()
     {
-        using var log = new RecordedLog(LogLevel.Error);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.AddRedisLocks();
-        builder.Services.AddTestLocking().AddSingleton<ILoggerFactory>(log);
-        if (callsAddLocking)
-        {
-            ContainerSetup.AddHandlers(builder.Services.AddSingleton<PipelineTrace>());
-            builder.Services.AddMediatR(configuration => ContainerSetup.DisableScanning(configuration).AddLocking());
-        }
+        builder.Services.AddTestLocking();
+        await using var invalid = builder.Services.BuildServiceProvider();
+        (await Should.ThrowAsync<InvalidOperationException>(() => CheckAsync(invalid))).Message.ShouldContain("Call AddLocking() in AddMediatR");
 
-        await using var provider = builder.Services.BuildServiceProvider();
+        ContainerSetup.AddHandlers(builder.Services.AddSingleton<PipelineTrace>());
+        builder.Services.AddMediatR(configuration => ContainerSetup.DisableScanning(configuration).AddLocking());
+        await using var corrected = builder.Services.BuildServiceProvider();
+        await CheckAsync(corrected);
 
-        await new UnguardedRequestsCheck(builder.Services, provider).StartAsync(CancellationToken.None);
+        (await PipelineTrace.SendAsync(corrected, new GenericRequest<int>(1))).ShouldBe([("TracedHandler", true)]);
 
-        log.Count("Call AddLocking() in AddMediatR").ShouldBe(expectedErrors);
-        if (callsAddLocking)
-            (await PipelineTrace.SendAsync(provider, new GenericRequest<int>(1))).ShouldBe([("TracedHandler", true)]);
+        Task CheckAsync(IServiceProvider provider) => new UnguardedRequestsCheck(builder.Services, provider).StartAsync(CancellationToken.None);
     }
 
     [Fact]
