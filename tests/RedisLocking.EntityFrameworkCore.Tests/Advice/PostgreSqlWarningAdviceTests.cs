@@ -1,6 +1,5 @@
-using System.Transactions;
+using System.Data;
 using Npgsql;
-using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Advice;
 
@@ -9,22 +8,14 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Advice;
 public sealed class PostgreSqlWarningAdviceTests(Databases databases) : RequestAdviceTest(databases, Provider.PostgreSql)
 {
     [Fact]
-    public async Task Release_before_the_commit_is_resolved_by_locking_outside_the_transaction_or_by_AddFence()
+    public async Task Release_before_the_commit_is_resolved_by_locking_outside_the_transaction_or_by_the_automatic_fence()
     {
-        RegisterFence = _ => { };
-        await ShouldWarnAsync(LogEventIds.LockReleasedBeforeCommit, () => InScopeAsync(SellAsync));
+        RegisterFence = services => services.AddFence<ShopDb>(options => options.GuardOwnTransactions = false);
+        await ShouldWarnAsync(LogEventIds.LockReleasedBeforeCommit, () => InTransactionAsync(SellAsync));
 
-        await ShouldWorkAsync(99, () => RunLockedAsync(() => InScopeAsync(() => BuyAsync(Db))));
+        await ShouldWorkAsync(99, () => RunLockedAsync(() => InTransactionAsync(() => BuyAsync(Db))));
         RegisterFence = services => services.AddFence<ShopDb>();
-        await ShouldWorkAsync(99, () => InScopeAsync(SellAsync));
-
-        static async Task InScopeAsync(Func<Task> work)
-        {
-            var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
-            using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
-            await work();
-            scope.Complete();
-        }
+        await ShouldWorkAsync(99, () => InTransactionAsync(SellAsync));
     }
 
     [Fact]

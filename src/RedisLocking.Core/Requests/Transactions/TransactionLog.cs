@@ -7,7 +7,7 @@ internal static partial class TransactionLog
 {
     [LoggerMessage(100, LogLevel.Warning,
         "The lock of {Request} is released while {Transaction} is still open, so the next holder might not see its writes. Acquire the lock "
-        + "outside of the transaction, or call AddFence<TContext>(), which holds the lock until the commit",
+        + "outside of the transaction, or use AddFence<TContext>() with GuardOwnTransactions, which holds the lock until the commit",
         EventName = "LockEndsBeforeCommit")]
     public static partial void LockReleasedBeforeCommit(ILogger logger, string request, string transaction);
 
