@@ -92,13 +92,14 @@ public sealed class AbandonedChangesTests(Databases databases) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_of_a_hung_handler_is_released_after_one_TTL_and_its_change_remains_fenced()
+    public async Task Hung_handler_holds_its_lock_beyond_the_TTL_and_its_change_remains_fenced()
     {
         var call = await AbandonWithChangeAsync(Change.Property, changesAfterSend: false);
 
-        _time.Advance(LeaseOptions.DefaultTtl);
+        _time.Advance(LeaseOptions.DefaultTtl * 3);
 
-        await UntilReleasedAsync();
+        await Should.ThrowAsync<LockConflictException>(IncrementElsewhereAsync);
+        _locks.Lose(LockName);
         await IncrementElsewhereAsync();
         await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
         await call.CompleteAsync();

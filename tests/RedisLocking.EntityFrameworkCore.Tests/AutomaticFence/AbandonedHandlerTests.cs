@@ -1,5 +1,9 @@
+using System.Net;
 using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
@@ -62,6 +66,32 @@ public sealed class AbandonedHandlerTests(Databases databases) : LockedShopTest(
         await StockShouldBeAsync(99);
     }
 
+    [Fact]
+    public async Task Endpoint_holds_a_shared_lock_after_its_response_until_the_abandoned_handler_completes()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseTestServer();
+        builder.AddRedisLocks();
+        builder.Services.AddRouting().AddTestLocking().AddSingleton(_slowCall).AddScoped<ISender, Mediator>()
+            .AddSingleton(typeof(IPipelineBehavior<,>), typeof(TimeLimit<,>))
+            .AddSingleton<IRequestHandler<SharingBuy>, Handler>();
+        await using var app = builder.Build();
+        app.MapPost("/buy", SendAsync).RequireLock("product:7");
+        await app.StartAsync();
+        var locks = app.Services.GetRequiredService<TestLocks>();
+        using var http = app.GetTestClient();
+
+        using var first = await http.PostAsync("/buy", content: null).WithTestTimeout();
+        using var retry = await http.PostAsync("/buy", content: null).WithTestTimeout();
+        await _slowCall.CompleteAsync();
+
+        first.StatusCode.ShouldBe(HttpStatusCode.OK);
+        retry.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        await Eventually.BecomesTrueAsync(() => locks.Held.Count == 0, "the lock is released");
+
+        async Task SendAsync(ISender sender) => await Should.ThrowAsync<TimeoutException>(sender.Send(new SharingBuy(7, _slowCall.RunAsync)));
+    }
+
     private async Task SendUntilTimeoutAsync(bool isFenced, Func<Task> handler)
     {
         StartWithTimeout();
@@ -101,8 +131,13 @@ public sealed class AbandonedHandlerTests(Databases databases) : LockedShopTest(
     [Locked("product:{Id}"), Fenced<ShopDb>]
     private sealed record FencedBuy(int Id, Func<Task> Work) : IRequest;
 
-    private sealed class Handler : IRequestHandler<Buy>, IRequestHandler<FencedBuy>
+    [Locked("product:{Id}", ShareHeld = true)]
+    private sealed record SharingBuy(int Id, Func<Task> Work) : IRequest;
+
+    private sealed class Handler : IRequestHandler<Buy>, IRequestHandler<FencedBuy>, IRequestHandler<SharingBuy>
     {
+        public Task Handle(SharingBuy request, CancellationToken cancellationToken) => request.Work();
+
         public Task Handle(Buy request, CancellationToken cancellationToken) => request.Work();
 
         public Task Handle(FencedBuy request, CancellationToken cancellationToken) => request.Work();

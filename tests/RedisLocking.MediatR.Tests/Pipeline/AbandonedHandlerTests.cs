@@ -95,19 +95,49 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         await WaitUntilFreeAsync("a");
     }
 
-    [Fact]
-    public async Task Hung_handler_loses_its_lock_after_one_more_ttl_with_a_warning_and_is_not_canceled()
+    [Theory]
+    [InlineData(Setup.Default)]
+    [InlineData(Setup.AddLockingFirst)]
+    public async Task Handler_is_canceled_one_ttl_after_a_failed_Send_and_holds_its_lock_until_it_completes(Setup setup)
     {
-        Start();
+        Start(setup: setup);
         await Should.ThrowAsync<TimeoutException>(SendAsync(new Slow("a")));
 
         _app.Time.Advance(Slow.Ttl - TimeSpan.FromMilliseconds(1));
-        await _app.ShouldBeHeldAsync("a");
+        _handlerToken.IsCancellationRequested.ShouldBeFalse();
         _app.Time.Advance(TimeSpan.FromMilliseconds(1));
+        await _handlerToken.WaitForCancellationAsync();
+
+        _app.Time.Advance(Slow.Ttl * 3);
+        await Should.ThrowAsync<LockConflictException>(SendAsync(new Slow("a")));
+        await CompleteHandlerAsync("a");
+        _log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Hung_handler_that_observes_its_cancellation_releases_its_lock_after_one_ttl()
+    {
+        Start();
+        await Should.ThrowAsync<TimeoutException>(SendAsync(new Slow("a")));
+        _handlerToken.Register(_slowCall.SetCanceled);
+
+        _app.Time.Advance(Slow.Ttl);
 
         await WaitUntilFreeAsync("a");
-        _log.CountEvent(HandlerOutlivedLock).ShouldBe(1);
-        _handlerToken.IsCancellationRequested.ShouldBeFalse();
+        _script.Abandoned!.IsCompletedSuccessfully.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Abandoned_handler_is_canceled_if_its_lease_is_lost()
+    {
+        Start();
+        _script.Behave = _script.RunInBackgroundAsync;
+        await SendAsync(new Slow("a"));
+
+        await _app.Get<ILockAdministration>().ForceReleaseAsync("a", CancellationToken.None);
+
+        await _handlerToken.WaitForCancellationAsync();
+        _script.Abandoned!.IsCompleted.ShouldBeFalse();
     }
 
     [Fact]
@@ -153,7 +183,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Background_handler_holds_the_lock_and_is_not_canceled_with_its_sender()
+    public async Task Background_handler_holds_the_lock_beyond_the_ttl_and_is_not_canceled_with_its_sender()
     {
         Start();
         _script.Behave = _script.RunInBackgroundAsync;
@@ -161,6 +191,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
 
         await _app.Sender.Send(new Slow("a"), sender.Token).WithTestTimeout();
         await sender.CancelAsync();
+        _app.Time.Advance(Slow.Ttl * 3);
 
         _handlerToken.IsCancellationRequested.ShouldBeFalse();
         await CompleteHandlerAsync("a");
@@ -304,14 +335,14 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Shutdown_does_not_wait_for_an_abandoned_handler_or_make_it_fail()
+    public async Task Shutdown_cancels_an_abandoned_handler_and_does_not_wait_for_it()
     {
         Start();
         await Should.ThrowAsync<TimeoutException>(SendAsync(new Slow("a")));
 
         await _app.DisposeAsync().AsTask().WithTestTimeout();
 
-        _handlerToken.IsCancellationRequested.ShouldBeFalse();
+        await _handlerToken.WaitForCancellationAsync();
         _slowCall.SetResult();
         await _script.Abandoned!.WithTestTimeout();
     }
