@@ -152,10 +152,12 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         _log.Lines.ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task Inner_behavior_commits_under_the_lock_after_the_abandoned_handler()
+    [Theory]
+    [InlineData(Setup.Default)]
+    [InlineData(Setup.AddLockingFirst)]
+    public async Task Inner_behavior_commits_under_the_lock_after_the_abandoned_handler(Setup setup)
     {
-        Start(configuration => configuration.AddOpenBehavior(typeof(Scripted<,>)).AddOpenBehavior(typeof(Committing<,>)));
+        Start(configuration => configuration.AddOpenBehavior(typeof(Scripted<,>)).AddOpenBehavior(typeof(Committing<,>)), setup);
         var commit = new TaskCompletionSource();
         _script.Commit = commit.Task;
         await Should.ThrowAsync<TimeoutException>(SendAsync(new Plain("a", () => Task.CompletedTask)));
@@ -202,22 +204,19 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     [InlineData(Setup.Default, true)]
     [InlineData(Setup.Default, false)]
     [InlineData(Setup.AddLockingFirst, true)]
-    public async Task Handler_that_starts_after_Send_still_runs_and_logs_one_warning(Setup setup, bool keepsAsyncFlow)
+    [InlineData(Setup.AddLockingFirst, false)]
+    public async Task Handler_that_would_start_after_the_release_throws_and_logs_an_error(Setup setup, bool keepsAsyncFlow)
     {
         Start(setup: setup);
         var queue = Channel.CreateUnbounded<Func<Task>>();
         _script.Behave = next => queue.Writer.WriteAsync(keepsAsyncFlow ? BindToFlow(ExecutionContext.Capture()!, next) : next).AsTask();
         var runs = 0;
 
-        for (var attempt = 0; attempt < 2; attempt++)
-        {
-            await SendAsync(new Plain("a", () => Task.FromResult(runs++)));
-            var work = await queue.Reader.ReadAsync();
-            await work();
-        }
+        await SendAsync(new Plain("a", () => Task.FromResult(runs++)));
+        var work = await queue.Reader.ReadAsync();
 
-        runs.ShouldBe(2);
-        _log.Lines.ShouldHaveSingleItem();
+        (await Should.ThrowAsync<InvalidOperationException>(work)).Message.ShouldContain("call cfg.AddLocking() after it");
+        runs.ShouldBe(0);
         _log.CountEvent(HandlerStartedAfterRelease).ShouldBe(1);
     }
 
@@ -225,6 +224,7 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
     [InlineData(Setup.Default, false)]
     [InlineData(Setup.Default, true)]
     [InlineData(Setup.AddLockingFirst, false)]
+    [InlineData(Setup.AddLockingFirst, true)]
     public async Task Behavior_that_waits_for_a_worker_with_the_async_flow_of_a_previous_request_logs_no_warning(Setup setup, bool reusesRequest)
     {
         Start(setup: setup);
@@ -253,6 +253,31 @@ public sealed class AbandonedHandlerTests : IAsyncDisposable
         var work = await queue.Reader.ReadAsync();
         await work();
 
+        _log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Hedged_attempt_before_AddLocking_runs_under_its_own_permit_after_the_other_attempt_has_completed()
+    {
+        Start(configuration => configuration.AddOpenBehavior(typeof(Scripted<,>)).AddLocking().AddOpenBehavior(typeof(Scripted<,>)));
+        var runs = 0;
+        _script.Behave = async acquire =>
+        {
+            _script.Behave = async next =>
+            {
+                await _slowCall.Task;
+                await next();
+            };
+            var first = acquire();
+            _script.Behave = next => next();
+            await acquire();
+            _slowCall.SetResult();
+            await first;
+        };
+
+        await SendAsync(new Permit("a", () => Task.FromResult(runs++)));
+
+        runs.ShouldBe(2);
         _log.Lines.ShouldBeEmpty();
     }
 
