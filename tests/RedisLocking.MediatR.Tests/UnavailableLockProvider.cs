@@ -1,4 +1,5 @@
 using RedisLocking.Core.Locks;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.MediatR.Tests;
 
@@ -18,6 +19,16 @@ internal sealed class UnavailableLockProvider : ILockProvider, IServiceProvider
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => new UnavailableLock(name);
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => new UnavailableLock(locks[0].Name);
+
+    public IElection Election(LockName name, LeaseOptions? options = null) => throw new NotSupportedException();
+
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException();
+
+    public IDetachedLease Attach(LeaseHandle handle) => throw new NotSupportedException();
+
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     private sealed class UnavailableLock(LockName name) : IDistributedLock
     {

@@ -20,5 +20,7 @@ public sealed record FakeLease(LockName Name, long Token = 1, TimeSpan? Ttl = nu
 
     public ValueTask<bool> ReleaseAsync() => new(true);
 
+    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     public ValueTask DisposeAsync() => default;
 }
