@@ -38,7 +38,13 @@ public sealed partial class DocumentedRulesTests
         const string folder = "src/RedisLocking.Analyzers/";
         var listed = RepositoryRoot.Read(folder + "AnalyzerReleases.Shipped.md") + RepositoryRoot.Read(folder + "AnalyzerReleases.Unshipped.md");
 
-        ReleaseRow().Matches(listed).Select(row => row.Value).Order(StringComparer.Ordinal).ShouldBe(Rules.Select(rule =>
+        // The row of a changed rule follows the original one, and also has the previous category and severity before its notes.
+        var currentRows = ReleaseRow().Matches(listed)
+            .Select(row => row.Value.Split(" | "))
+            .GroupBy(cells => cells[0], (_, rows) => rows.Last())
+            .Select(cells => string.Join(" | ", [.. cells[..3], cells[^1]]));
+
+        currentRows.Order(StringComparer.Ordinal).ShouldBe(Rules.Select(rule =>
             $"{rule.Id} | {rule.Category} | {(rule.IsEnabledByDefault ? rule.DefaultSeverity.ToString() : "Disabled")} | {rule.Title.ToString(null)}"));
     }
 
