@@ -11,12 +11,14 @@ public sealed class LockPlaceholder
 {
     private readonly Func<string, string>[] _modifiers;
 
-    internal LockPlaceholder(string text, string? source, string path, IReadOnlyList<string> modifiers, Func<string, string>[] modifierFunctions)
+    internal LockPlaceholder(
+        string text, string? source, string path, IReadOnlyList<string> modifiers, Func<string, string>[] modifierFunctions, string? defaultValue)
     {
         Text = text;
         Source = source;
         Path = path;
         Modifiers = modifiers;
+        DefaultValue = defaultValue;
         _modifiers = modifierFunctions;
     }
 
@@ -26,8 +28,11 @@ public sealed class LockPlaceholder
     /// <summary>Gets the path of the value within its source, such as <c>user.email</c>. The path is never empty.</summary>
     public string Path { get; }
 
-    /// <summary>Gets the names of the modifiers, in the order in which they're applied.</summary>
+    /// <summary>Gets the modifiers as they're written, such as <c>trim</c> or <c>default:main</c>.</summary>
     public IReadOnlyList<string> Modifiers { get; }
+
+    /// <summary>Gets the text that replaces a missing value, such as <c>main</c> for <c>{header:X-Tenant|default:main}</c>, or null.</summary>
+    public string? DefaultValue { get; }
 
     /// <summary>Gets the placeholder as it's written in the template, including its braces.</summary>
     public string Text { get; }

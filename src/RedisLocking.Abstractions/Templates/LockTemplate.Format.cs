@@ -18,13 +18,15 @@ public sealed partial class LockTemplate
 
     private const int StackBufferLength = 256;
 
+    private const string MissingRule = "is missing or empty";
+
     private static readonly SearchValues<char> Braces = SearchValues.Create("{}");
 
     /// <summary>Creates a lock name by inserting the values into the template.</summary>
     /// <param name="values">One value for each item in <see cref="Placeholders"/>, in the same order. Use null for a missing value.</param>
     /// <exception cref="LockTemplateValueException">
-    /// A value is missing or consists only of white space. Or, after its modifiers are applied, a value contains a control character, a brace, or
-    /// invalid Unicode. Or the name is longer than 1,024 bytes.
+    /// A value is missing or consists only of white space, and has no default. Or, after its modifiers are applied, a value contains a control
+    /// character, a brace, or invalid Unicode. Or the name is longer than 1,024 bytes.
     /// </exception>
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
@@ -34,24 +36,24 @@ public sealed partial class LockTemplate
         if (FitsInLockName(text))
             return new LockName(text);
 
-        var placeholder = FindPlaceholderWithMaxValueLength(values);
+        var placeholder = FindPlaceholderWithMaxValueLength(modified);
         throw new LockTemplateValueException(placeholder, $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
     }
 
     /// <summary>
-    /// Creates the same name as <see cref="Format"/>, but also accepts values that are invalid or too long. Braces and control characters are escaped
-    /// as in <see cref="LockName.Format"/>, and invalid Unicode is replaced with U+FFFD. A name that is too long is replaced with its first 200
-    /// characters, <c>%%</c>, and the SHA-256 hash of the full name.
+    /// Creates the same name as <see cref="Format"/>, but also accepts values that are empty, invalid, or too long. Braces and control characters are
+    /// escaped as in <see cref="LockName.Format"/>, and invalid Unicode is replaced with U+FFFD. A name that is too long is replaced with its first
+    /// 200 characters, <c>%%</c>, and the SHA-256 hash of the full name. An empty name is replaced with the text of the template.
     /// </summary>
     /// <param name="values">One value for each of <see cref="Placeholders"/>, in the same order.</param>
-    /// <exception cref="LockTemplateValueException">A value is missing or only white space.</exception>
+    /// <exception cref="LockTemplateValueException">A value is null and has no default.</exception>
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
         var modified = ApplyModifiers(values, RepairUnicodeAndApplyModifiers);
         var text = JoinTruncated(modified);
         if (FitsInLockName(text))
-            return new LockName(text);
+            return new LockName(text.Length == 0 ? Text : text);
 
         var wouldSplitSurrogatePair = char.IsHighSurrogate(text[HashPrefixLength - 1]);
         var prefixLength = wouldSplitSurrogatePair ? HashPrefixLength - 1 : HashPrefixLength;
@@ -76,6 +78,8 @@ public sealed partial class LockTemplate
 
     private static string ApplyModifiersAndValidate(LockPlaceholder placeholder, string value)
     {
+        if (string.IsNullOrWhiteSpace(value))
+            throw new LockTemplateValueException(placeholder, MissingRule);
         if (!IsValidUnicode(value))
             throw new LockTemplateValueException(placeholder, "is not valid Unicode");
 
@@ -102,9 +106,11 @@ public sealed partial class LockTemplate
         string[] modified = values.IsEmpty ? [] : new string[values.Length];
         for (var index = 0; index < modified.Length; index++)
         {
-            if (values[index] is not { } value || string.IsNullOrWhiteSpace(value))
-                throw new LockTemplateValueException(_placeholders[index], "is missing or empty");
-            modified[index] = modify(_placeholders[index], value);
+            var placeholder = _placeholders[index];
+            var value = string.IsNullOrWhiteSpace(values[index]) ? placeholder.DefaultValue ?? values[index] : values[index];
+            if (value is null)
+                throw new LockTemplateValueException(placeholder, MissingRule);
+            modified[index] = modify(placeholder, value);
         }
 
         return modified;
@@ -145,12 +151,12 @@ public sealed partial class LockTemplate
         return hasher.GetHexHash();
     }
 
-    private LockPlaceholder FindPlaceholderWithMaxValueLength(ReadOnlySpan<string?> values)
+    private LockPlaceholder FindPlaceholderWithMaxValueLength(string[] values)
     {
         var maxIndex = 0;
         for (var index = 1; index < values.Length; index++)
         {
-            if (values[index]!.Length > values[maxIndex]!.Length)
+            if (values[index].Length > values[maxIndex].Length)
                 maxIndex = index;
         }
 

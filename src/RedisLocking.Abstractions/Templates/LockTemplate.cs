@@ -17,7 +17,8 @@ namespace RedisLocking;
 /// <para>
 /// Modifiers are applied from left to right: <c>lower</c> and <c>upper</c> (NFC, invariant culture), <c>trim</c> (removes
 /// white space at both ends), <c>hash</c> (SHA-256 as 64 hexadecimal digits, so that a long value fits). To bound its cost,
-/// NFC is skipped for a value that has more than 2,048 combining marks in runs of more than 30.
+/// NFC is skipped for a value that has more than 2,048 combining marks in runs of more than 30. Before these are applied,
+/// <c>default:value</c> replaces a value that is missing or only white space.
 /// </para>
 /// <para>
 /// Values are escaped as in <see cref="LockName.Format"/>, so different lists of values never produce the same name. For
@@ -46,7 +47,7 @@ public sealed partial class LockTemplate
     /// <summary>Gets the text of the template.</summary>
     public string Text { get; }
 
-    /// <summary>Gets the placeholders in the order in which they appear in the template. Each one requires a value.</summary>
+    /// <summary>Gets the placeholders in the order in which they appear in the template.</summary>
     public IReadOnlyList<LockPlaceholder> Placeholders { get; }
 
     /// <summary>Parses a template.</summary>

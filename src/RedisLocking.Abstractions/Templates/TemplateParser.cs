@@ -100,8 +100,7 @@ internal sealed class TemplateParser
         var colonIndex = sourceAndPath.IndexOf(':', StringComparison.Ordinal);
         var source = colonIndex < 0 ? null : sourceAndPath[..colonIndex];
         var path = colonIndex < 0 ? sourceAndPath : sourceAndPath[(colonIndex + 1)..];
-        var hasSurroundingWhiteSpace = path.AsSpan().Trim().Length < path.Length;
-        if (path.Length == 0 || hasSurroundingWhiteSpace)
+        if (IsEmptyOrPadded(path))
             return $"has the placeholder {text} at index {openIndex}, whose path is invalid; use {{path}} or {{source:path|modifier}}, without spaces.";
 
         var isValidSource = source is null || (source.Length > 0 && source.All(char.IsAsciiLetterOrDigit));
@@ -109,17 +108,31 @@ internal sealed class TemplateParser
             return $"has the placeholder {text} at index {openIndex}, whose source must consist of letters and digits; use {{source:path|modifier}}.";
 
         string[] modifiers = [.. parts.Skip(1)];
-        var functions = new Func<string, string>[modifiers.Length];
-        for (var index = 0; index < modifiers.Length; index++)
+        string? defaultValue = null;
+        List<Func<string, string>> functions = [];
+        foreach (var modifier in modifiers)
         {
-            if (ValueModifiers.Find(modifiers[index]) is not { } function)
-                return $"has the unknown modifier '{modifiers[index]}' in {text} at index {openIndex}; the modifiers are {ValueModifiers.DisplayNames}.";
-            functions[index] = function;
+            if (ValueModifiers.Find(modifier) is { } function)
+            {
+                functions.Add(function);
+                continue;
+            }
+
+            if (!modifier.StartsWith(ValueModifiers.DefaultPrefix, StringComparison.Ordinal))
+                return $"has the unknown modifier '{modifier}' in {text} at index {openIndex}; the modifiers are {ValueModifiers.DisplayNames}.";
+            if (defaultValue is not null)
+                return $"has more than one default value in {text} at index {openIndex}; remove all but one.";
+
+            defaultValue = modifier[ValueModifiers.DefaultPrefix.Length..];
+            if (IsEmptyOrPadded(defaultValue))
+                return $"has an invalid default value in {text} at index {openIndex}; specify it without surrounding spaces, as in default:none.";
         }
 
-        _placeholders.Add(new LockPlaceholder(text, source, path, Array.AsReadOnly(modifiers), functions));
+        _placeholders.Add(new LockPlaceholder(text, source, path, Array.AsReadOnly(modifiers), [.. functions], defaultValue));
         return null;
     }
+
+    private static bool IsEmptyOrPadded(string text) => text.Length == 0 || text.AsSpan().Trim().Length < text.Length;
 
     private void EndLiteral()
     {

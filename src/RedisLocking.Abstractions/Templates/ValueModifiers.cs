@@ -7,7 +7,10 @@ namespace RedisLocking.Templates;
 /// <summary>Defines the modifiers that can follow a <c>|</c> in a placeholder. Each takes and returns valid Unicode.</summary>
 internal static class ValueModifiers
 {
-    public const string DisplayNames = "lower, upper, trim, hash";
+    public const string DisplayNames = "lower, upper, trim, hash, default:value";
+
+    /// <summary>The start of the modifier that replaces a missing value. That happens before the other modifiers are applied.</summary>
+    public const string DefaultPrefix = "default:";
 
     private static readonly FrozenDictionary<string, Func<string, string>> ByName = new Dictionary<string, Func<string, string>>(StringComparer.Ordinal)
     {

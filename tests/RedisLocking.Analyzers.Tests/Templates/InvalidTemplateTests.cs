@@ -12,6 +12,7 @@ public sealed class InvalidTemplateTests
     [InlineData("order:{ id }", "has the placeholder { id } at index 6, whose path is invalid")]
     [InlineData("", "is empty")]
     [InlineData("order:}", "has a '}' at index 6 without a matching '{'")]
+    [InlineData("order:{id|default:}", "has an invalid default value")]
     public async Task Invalid_template_is_reported_with_the_message_of_the_parser(string template, string expectedMessage)
     {
         var messages = await Verify.DiagnosticsAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any : IRequest;");
@@ -19,6 +20,18 @@ public sealed class InvalidTemplateTests
         messages.ShouldHaveSingleItem().ShouldStartWith($"The lock template '{template}' {expectedMessage}");
         Should.Throw<FormatException>(() => LockTemplate.Parse(template)).Message.ShouldBe(messages[0]);
     }
+
+    [Fact]
+    public Task Default_value_is_accepted_in_a_lock_name_but_reported_in_an_idempotency_key() => Verify.DiagnosticsAsync(
+        """
+        [Locked("tenant:{TenantId|default:none}")] public sealed record Create(int? TenantId) : IRequest;
+
+        public static class Endpoints
+        {
+            public static void Map(WebApplication app) =>
+                app.MapPost("/", [Locked("{header:X-Tenant|default:main}"), Idempotent(Key = {|RL0001:"{header:X-Key|default:none}"|})] () => 1);
+        }
+        """);
 
     [Fact]
     public Task Invalid_template_is_reported_in_attributes_conventions_and_Parse_calls() => Verify.DiagnosticsAsync(
