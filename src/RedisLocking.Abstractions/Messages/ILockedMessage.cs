@@ -6,6 +6,7 @@ namespace RedisLocking;
 /// </summary>
 public interface ILockedMessage
 {
-    /// <summary>Gets the name of the lock that is held while the message is handled. The property is read once each time the message is handled.</summary>
+    /// <summary>Gets the name of the lock that is held while the message is handled.</summary>
+    /// <remarks>For a MediatR request, the property is read again before the handler starts, to verify that no behavior has changed the name.</remarks>
     LockName LockName { get; }
 }

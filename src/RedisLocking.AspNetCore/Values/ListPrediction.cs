@@ -50,7 +50,7 @@ internal static class ListPrediction
 
                 var elements = template.Values[index].PredictElements(context, values.Body);
                 if (elements.Length > 0)
-                    templateValues[index] = PlaceholderValue.FromElements(elements);
+                    templateValues[index] = PlaceholderValue.FromList(template.Values[index].Placeholder.Text, elements);
             }
         }
     }

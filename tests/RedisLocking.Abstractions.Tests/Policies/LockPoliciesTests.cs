@@ -24,13 +24,12 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Setting_a_default_value_explicitly_does_not_affect_policy_equality()
+    public void Policy_that_sets_Reject_differs_from_one_that_leaves_it_unset()
     {
-        var withExplicitDefault = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
+        var rejecting = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
 
-        withExplicitDefault.ShouldBe(new LockPolicy());
-        withExplicitDefault.GetHashCode().ShouldBe(new LockPolicy().GetHashCode());
-        withExplicitDefault.ShouldNotBe(new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Proceed });
+        rejecting.ShouldNotBe(new LockPolicy());
+        rejecting.ShouldBe(new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject });
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Primitives;
 using RedisLocking.Core.Requests.Messages;
+using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
@@ -26,15 +27,49 @@ public sealed class ListNamesTests
         GetNames(new ReserveSeats(5, ["A1", " b2 ", null, " "])).ShouldBe(["seat:5:a1", "seat:5:b2"]);
 
     [Fact]
-    public void Two_placeholders_through_one_list_lock_every_combination() =>
-        GetNames(new Combined([new(1, 2), new(3, 4)])).ShouldBe(["1:2", "1:4", "3:2", "3:4"]);
+    public void Two_placeholders_through_one_list_produce_one_name_for_each_element()
+    {
+        GetNames(new Combined([new(1, 2), new(3, 4), new(1, 2)])).ShouldBe(["1:2", "3:4"]);
+        GetNames(new Combined([.. Enumerable.Range(0, 500).Select(index => new Line(index, index))])).Length.ShouldBe(500);
+    }
 
     [Fact]
-    public void List_without_values_produces_no_name()
+    public void Names_of_generated_lists_equal_those_of_nested_loops()
     {
-        GetNames(new Whole<int[]>([])).ShouldBeEmpty();
-        GetNames(new Whole<int[]?>(null)).ShouldBeEmpty();
-        GetNames(new Whole<int?[]>([null])).ShouldBeEmpty();
+        for (var seed = 0; seed < 300; seed++)
+        {
+            var random = new Random(seed);
+            var request = new Delivery(Generate(() => new Box(random.Next(3), Generate(CreateItem))), Generate(() => random.Next(3)));
+            var expected = from box in request.Boxes
+                           from item in box.Items
+                           from day in request.Days
+                           select $"{box.Id}:{day}:{item.Sku}:{item.Variant ?? "none"}";
+
+            GetNames(request).Distinct().ShouldBe(expected.Distinct(), ignoreOrder: true, $"Seed {seed}");
+
+            Item CreateItem() => new(random.Next(3), random.GetItems<string?>([null, "red", "blue"], length: 1)[0]);
+            T[] Generate<T>(Func<T> create) => [.. Enumerable.Range(0, random.Next(4)).Select(_ => create())];
+        }
+    }
+
+    [Fact]
+    public void Empty_list_needs_no_lock_but_a_null_list_or_element_is_a_missing_value()
+    {
+        Read(new Whole<int[]>([])).ShouldSatisfyAllConditions(names => names.All.ShouldBeEmpty(), names => names.RejectedValue.ShouldBeNull());
+        Read(new Whole<int[]?>(null)).RejectedValue.ShouldNotBeNull();
+        Read(new Whole<int?[]>([1, null])).RejectedValue.ShouldNotBeNull();
+        Read(new ReserveSeats(5, ["A1", " "])).RejectedValue.ShouldNotBeNull();
+        Read(new Shipment([new([new(7, 1)]), new([])])).RejectedValue.ShouldBeNull();
+        Read(new Shipment([new([new(7, 1)]), new([]), new(null)])).RejectedValue.ShouldNotBeNull();
+    }
+
+    [Fact]
+    public void Limit_does_not_depend_on_the_order_of_the_templates()
+    {
+        GetNames(new CustomerFirst(1, [.. Enumerable.Range(0, 500)])).Length.ShouldBe(501);
+        GetNames(new CustomerLast(1, [.. Enumerable.Range(0, 500)])).Length.ShouldBe(501);
+        Should.Throw<LockTemplateValueException>(() => GetNames(new CustomerFirst(1, [.. Enumerable.Range(0, 501)])));
+        Should.Throw<LockTemplateValueException>(() => GetNames(new CustomerLast(1, [.. Enumerable.Range(0, 501)])));
     }
 
     [Fact]
@@ -72,7 +107,22 @@ public sealed class ListNamesTests
 
     private static string[] GetNames<TRequest>(TRequest request)
         where TRequest : notnull =>
-        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.GetNames(request).All.Select(name => name.Value)];
+        [.. Read(request).All.Select(name => name.Value)];
+
+    private static RequestNames Read(object request) => LockedMessage.Find(request.GetType(), new LockPolicies())!.GetNames(request);
+
+    private sealed record Item(int Sku, string? Variant);
+
+    private sealed record Box(int Id, Item[] Items);
+
+    [Locked("{Boxes.Id}:{Days}:{Boxes.Items.Sku}:{Boxes.Items.Variant|default:none}")]
+    private sealed record Delivery(Box[] Boxes, int[] Days);
+
+    [Locked("customer:{Customer}", "item:{Items}")]
+    private sealed record CustomerFirst(int Customer, int[] Items);
+
+    [Locked("item:{Items}", "customer:{Customer}")]
+    private sealed record CustomerLast(int Customer, int[] Items);
 
     private sealed record Line(int ProductId, int Count);
 

@@ -296,6 +296,9 @@ internal sealed record HandlerValue(Binding? Binding, ValueLocation[] Locations,
 {
     public static readonly HandlerValue Unknown = new(Binding: null, Locations: [], Bound: []);
 
-    /// <summary>Gets a value indicating whether the path passes through a JSON array, which a placeholder can't do.</summary>
-    public bool IsInJsonList { get; init; }
+    /// <summary>A part of the JSON body that a placeholder can't read: a property of list elements, the keys of a dictionary, or tuples.</summary>
+    public static readonly HandlerValue Unreadable = new(Binding.NotInModel, Locations: [], Bound: []) { IsUnreadable = true };
+
+    /// <summary>Gets a value indicating whether this is <see cref="Unreadable"/>.</summary>
+    public bool IsUnreadable { get; private init; }
 }

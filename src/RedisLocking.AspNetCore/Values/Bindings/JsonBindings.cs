@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Core.Requests.Policies;
@@ -70,11 +71,18 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         foreach (var property in candidates)
         {
             if (property.DeclaringType.IsInstanceOfType(model))
-                return property.Get?.Invoke(model);
+                return property.Get is { } get ? get(model) : ReadIgnoredProperty(model, property);
         }
 
         return null;
     }
+
+    // The contract has no getter for a property with [JsonIgnore], but the handler can read it.
+    private static object? ReadIgnoredProperty(object model, JsonPropertyInfo property) =>
+        property.AttributeProvider is PropertyInfo { CanRead: true } readable ? readable.GetValue(model) : null;
+
+    private static bool IsDeserialized(JsonPropertyInfo property) =>
+        property.Set is not null || (property.Get is not null && property.AssociatedParameter is not null);
 
     /// <summary>Follows a path from an input, one name per recursive call.</summary>
     /// <param name="input">The value that the path has reached.</param>
@@ -96,7 +104,10 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
 
         if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } entryType })
         {
-            var entryInput = input.ForNestedValue(entryType, dictionary => (dictionary as IDictionary)?[name]);
+            if (name.Equals(nameof(IDictionary.Keys), StringComparison.OrdinalIgnoreCase))
+                return HandlerValue.Unreadable;
+
+            var entryInput = input.ForNestedValue(name, entryType, dictionary => (dictionary as IDictionary)?[name]);
             return Find(entryInput, remainingNames, inputProperty: null);
         }
 
@@ -105,7 +116,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         var candidates = properties.FindAll(candidate => candidate.Name.Equals(name, comparison));
         if (candidates is [var property, ..])
         {
-            var propertyInput = input.ForNestedValue(property.PropertyType, model => ReadProperty(model, candidates));
+            var propertyInput = input.ForNestedValue(property.Name, property.PropertyType, model => ReadProperty(model, candidates));
             return Find(propertyInput, remainingNames, property);
         }
 
@@ -113,13 +124,13 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         if (mayHaveUnknownProperties)
             return HandlerValue.Unknown;
 
-        return HandlerValue.Unknown with { Binding = Binding.NotInModel, IsInJsonList = contract.Kind is JsonTypeInfoKind.Enumerable };
+        return contract.Kind is JsonTypeInfoKind.Enumerable ? HandlerValue.Unreadable : HandlerValue.Unknown with { Binding = Binding.NotInModel };
     }
 
     // Omits the properties that never receive a value from the JSON, such as those with [JsonIgnore].
     private IEnumerable<(string Name, Type Type)> GetDeserializedProperties(Type type) =>
         from property in GetPropertiesIncludingDerived(_json.GetTypeInfo(type))
-        where property.Set is not null || (property.Get is not null && property.AssociatedParameter is not null)
+        where IsDeserialized(property)
         select (property.Name, Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
 
     private List<JsonPropertyInfo> GetPropertiesIncludingDerived(JsonTypeInfo contract)
@@ -142,6 +153,12 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         var isPlainString = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
         Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
         var binding = isPlainString ? Binding.Verbatim : Binding.Create(type, parse);
+
+        // If the bound value has no text, only the raw request could provide it, which isn't possible for a list or a computed property.
+        var hasText = binding is not null && !ValueText.IsTuple(type);
+        var needsBoundValue = input.IsList || (property is not null && !IsDeserialized(property));
+        if (!hasText && needsBoundValue && !isOtherSerializer)
+            return HandlerValue.Unreadable;
 
         // If model binding uses another serializer, its result can be predicted only for plain strings, GUIDs, and numbers.
         var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);

@@ -7,6 +7,11 @@ namespace RedisLocking.Core.Requests.Messages;
 /// </summary>
 internal abstract class HttpCaller
 {
+    public const string PropertyRemedy = "put the value in a property of the message, and refer to that property in the template";
+
+    /// <summary>Gets a value indicating whether the application might have a web server. It's false for a worker.</summary>
+    public abstract bool MayServeRequests { get; }
+
     protected abstract bool HasDisconnected { get; }
 
     /// <summary>Determines whether a placeholder in a lock template gets its value from the HTTP request instead of a property of the message.</summary>
@@ -18,7 +23,11 @@ internal abstract class HttpCaller
     /// </summary>
     public static bool HasClientDisconnected(IServiceProvider scope) => scope.GetService(typeof(HttpCaller)) is HttpCaller { HasDisconnected: true };
 
-    /// <summary>Returns a function that reads the value from the current HTTP request. Outside a request, the function returns null.</summary>
+    /// <summary>Returns a function that reads the value from the current HTTP request. Outside a request, the value is unreadable.</summary>
     /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
-    public abstract Func<string?> GetReader(LockPlaceholder placeholder);
+    public abstract Func<PlaceholderValue> GetReader(LockPlaceholder placeholder);
+
+    // The value is unknown rather than absent. With a default, a job would hold a different lock than the users whose data it changes.
+    protected static PlaceholderValue CreateOutsideRequest(LockPlaceholder placeholder) =>
+        PlaceholderValue.Unreadable(new LockTemplateValueException(placeholder, $"cannot be read outside an HTTP request; {PropertyRemedy}"));
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.Core.Requests.Messages;
@@ -12,7 +11,8 @@ internal static class PlaceholderTypes
     public static bool IsSingleValue(Type type) => type == typeof(string) || (!type.IsByRefLike && ValueText.HasCustomFormat(type));
 
     /// <summary>Determines whether each element of the type identifies a lock. A collection with its own <c>ToString</c> is a single value instead.</summary>
-    public static bool IsListOfValues(Type type) => !IsSingleValue(type) && FindElementType(type) is { } element && IsSingleValue(element) && !IsTuple(element);
+    public static bool IsListOfValues(Type type) =>
+        !IsSingleValue(type) && FindElementType(type) is { } element && IsSingleValue(element) && !ValueText.IsTuple(element);
 
     /// <summary>Returns the element type without <see cref="Nullable"/>, or null if the type isn't a list. Bytes and characters don't form a list.</summary>
     public static Type? FindElementType(Type type)
@@ -23,9 +23,6 @@ internal static class PlaceholderTypes
 
         return Nullable.GetUnderlyingType(element) ?? element;
     }
-
-    // The text of a tuple or a dictionary entry contains all of its parts, so two quantities of one product would acquire different locks.
-    private static bool IsTuple(Type type) => type.IsAssignableTo(typeof(ITuple)) || IsConstructedFrom(type, typeof(KeyValuePair<,>));
 
     private static bool IsConstructedFrom(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
 }

@@ -27,6 +27,13 @@ internal static class ValueText
     };
 
     /// <summary>
+    /// Determines whether the type is a tuple or a dictionary entry. Its text contains all of its parts, so two quantities of one product would acquire
+    /// different locks.
+    /// </summary>
+    public static bool IsTuple(Type type) =>
+        type.IsAssignableTo(typeof(ITuple)) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>));
+
+    /// <summary>
     /// Determines whether the type has a custom text format. The generated <c>ToString</c> of a record doesn't qualify, because it changes when a
     /// property is added.
     /// </summary>

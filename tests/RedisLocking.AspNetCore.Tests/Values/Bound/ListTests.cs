@@ -54,7 +54,7 @@ public sealed class ListTests
         var problem = await (await PostIdsAsync(501)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
 
         app.Locks.Acquired.Count.ShouldBe(500);
-        problem.GetDetail().ShouldBe("The value of {body:ids} has too many elements: a request can lock at most 500.");
+        problem.GetDetail().ShouldBe("The value of {body:ids} has too many elements: the lists of a request can produce at most 500 locks.");
 
         Task<HttpResponseMessage> PostIdsAsync(int count) =>
             app.Http.PostJsonAsync("batch", $$"""{"ids":[{{string.Join(',', Enumerable.Range(0, count))}}]}""");
@@ -95,7 +95,7 @@ public sealed class ListTests
         var failure = await Should.ThrowAsync<InvalidOperationException>(
             () => TestApp.StartAsync(app => app.MapPost("/", (Shipment shipment) => "ran").RequireLock("order:{body:parcels.ids}")));
 
-        failure.Message.ShouldContain("{body:parcels.ids} passes through a JSON list");
+        failure.Message.ShouldContain("{body:parcels.ids} cannot be read, because it passes through a JSON list");
         failure.Message.ShouldContain("a get-only property");
         failure.Message.ShouldNotContain(nameof(WhenValueIsMissing.Proceed));
     }

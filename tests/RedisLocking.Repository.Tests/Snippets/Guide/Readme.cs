@@ -24,6 +24,6 @@ internal static class Readme
 
     #region readme-request
     [Locked("register:{Email|trim|lower}")]
-    public sealed record RegisterUser(string? Email) : IRequest<bool>;
+    public sealed record RegisterUser(string Email) : IRequest<bool>;
     #endregion
 }
