@@ -19,7 +19,7 @@ internal sealed class ForcedReleaseChannel
     /// <param name="connection">The connection.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="channel">The name of the channel.</param>
-    /// <param name="onForced">Called for locks in this logical database, and for messages that don't specify a database.</param>
+    /// <param name="onForced">Called for locks in this logical database.</param>
     public ForcedReleaseChannel(RedisConnection connection, MonotonicClock clock, string channel, Action<ForcedReleaseMessage> onForced)
     {
         _connection = connection;
@@ -38,8 +38,7 @@ internal sealed class ForcedReleaseChannel
         if (!ForcedReleaseMessage.TryParse(message, out var forced))
             return;
 
-        var appliesToThisDatabase = forced.Database is null || forced.Database == _connection.Database;
-        if (appliesToThisDatabase)
+        if (forced.Database == _connection.Database)
             _onForced(forced);
     }
 }
