@@ -68,9 +68,9 @@ internal static class WaitReport
         Permits = wait.GetProperty("permits").GetInt32(),
         IsUpgrade = wait.GetProperty("upgrade").GetBoolean(),
         Since = TimeSpan.FromMicroseconds(wait.GetProperty("since").GetInt64()),
-        Rule = ReadRule(wait),
-        IsPreferredVictim = wait.TryGetProperty("try", out var isTry) && isTry.GetBoolean(),
-        Due = ReadDue(wait),
+        Rule = wait.GetProperty("quick").GetBoolean() ? VictimRule.Quick : VictimRule.Late,
+        IsPreferredVictim = wait.GetProperty("try").GetBoolean(),
+        Due = ReadDue(wait.GetProperty("due")),
         Owner = wait.GetProperty("owner").GetString(),
         HeldLeases = [.. wait.GetProperty("holds").EnumerateArray().Select(ReadHeldLock)],
         Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
@@ -78,21 +78,7 @@ internal static class WaitReport
         ProcessId = report.GetProperty("pid").GetInt32(),
     };
 
-    // Older library versions don't write or read "quick", "try" and "due", so these properties are optional.
-    private static VictimRule ReadRule(JsonElement wait)
-    {
-        if (!wait.TryGetProperty("quick", out var quick))
-            return VictimRule.Youngest;
-        return quick.GetBoolean() ? VictimRule.Quick : VictimRule.Late;
-    }
-
-    private static TimeSpan? ReadDue(JsonElement wait)
-    {
-        if (!wait.TryGetProperty("due", out var due) || due.ValueKind == JsonValueKind.Null)
-            return null;
-
-        return TimeSpan.FromMicroseconds(due.GetInt64());
-    }
+    private static TimeSpan? ReadDue(JsonElement due) => due.ValueKind == JsonValueKind.Null ? null : TimeSpan.FromMicroseconds(due.GetInt64());
 
     private static (LockName Name, long Token) ReadHeldLock(JsonElement held) => (ReadLockName(held), held.GetProperty("token").GetInt64());
 

@@ -7,9 +7,6 @@ namespace RedisLocking.Tests.Deadlocks;
 [Tier.System]
 public sealed class LateVictimTests
 {
-    // The JSON properties with which a wait reports that it doesn't use QuickVictim. Reports of the second release don't have them.
-    private const string LateRule = """ "quick":false,"try":false,"due":null, """;
-
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
@@ -19,7 +16,7 @@ public sealed class LateVictimTests
         using var measured = new Measurements();
         using var log = new RecordedLog(LogLevel.Warning);
         using var locks = new RedisLockProvider(CreateOptions(server), loggerFactory: log, meterFactory: measured);
-        var (wait, blocker) = await CreateCycleAsync(server, locks, LateRule, LongWait);
+        var (wait, blocker) = await CreateCycleAsync(server, locks, LongWait);
 
         await Eventually.BecomesTrueAsync(() => log.Count("a caller in process 412 on web-1 holds 'b' and waits for 'a'") > 0, "the cycle is logged");
 
@@ -34,23 +31,12 @@ public sealed class LateVictimTests
     }
 
     [Fact]
-    public async Task A_cycle_with_an_older_wait_of_the_second_release_gets_a_quick_victim()
-    {
-        await using var server = await RedisServer.StartAsync();
-        using var locks = new RedisLockProvider(CreateOptions(server));
-
-        var (wait, _) = await CreateCycleAsync(server, locks, rule: "", LongWait);
-
-        (await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout())).Cycle[1].Machine.ShouldBe("web-1");
-    }
-
-    [Fact]
     public async Task Victim_that_detection_did_not_fail_in_time_gets_a_deadlock_exception_at_its_timeout()
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);
         using var locks = new RedisLockProvider(CreateOptions(server), loggerFactory: log);
-        var (wait, _) = await CreateCycleAsync(server, locks, LateRule, TimeSpan.FromSeconds(10));
+        var (wait, _) = await CreateCycleAsync(server, locks, TimeSpan.FromSeconds(10));
         await Eventually.BecomesTrueAsync(() => log.Count("Possible deadlock") > 0, "the cycle is found");
 
         // Pause Redis past the end of the wait, so that detection can't fail the victim first.
@@ -66,12 +52,11 @@ public sealed class LateVictimTests
     /// Creates a cycle between a local caller that holds "a" and waits for "b", and a simulated process that reports the opposite. Returns the local
     /// wait and the lease that actually holds "b".
     /// </summary>
-    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CreateCycleAsync(
-        RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
+    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CreateCycleAsync(RedisServer server, RedisLockProvider locks, TimeSpan wait)
     {
-        await server.CliAsync("ZADD", "locks:waits", "9000000000000", $$"""
+        await server.CliAsync("ZADD", "locks:waits", "9000000000000", """
             other {"version":1,"machine":"web-1","pid":412,"confirmed":9000000000000000,"waits":[
-            {"id":1,"lock":"a","permits":1,"upgrade":false,"since":1,{{rule}}"owner":null,"holds":[{"lock":"b","token":1}]}]}
+            {"id":1,"lock":"a","permits":1,"upgrade":false,"since":1,"quick":false,"try":false,"due":null,"owner":null,"holds":[{"lock":"b","token":1}]}]}
             """);
         var blocker = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
         var flow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(LongWait));

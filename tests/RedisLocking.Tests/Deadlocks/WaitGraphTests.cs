@@ -76,10 +76,6 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void Cycle_that_the_second_release_resolves_gets_no_additional_victim() =>
-        FindVictims(CreateWait(1, "a", "b", isTry: true), CreateWait(2, "b", "a", rule: VictimRule.Youngest)).ShouldBeEmpty();
-
-    [Fact]
     public void Victims_in_random_graphs_are_necessary_and_sufficient_for_all_other_waits_to_finish()
     {
         var random = new Random(34);

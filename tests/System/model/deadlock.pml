@@ -7,8 +7,7 @@
  * vanish, as after a failover. A process knows Redis' clock only up to one tick.
  *
  * Each wait has a rank, which stands for "quick", "try" and "due". The victim has the highest rank, and then is the youngest.
- * It may be ended at any later time, which covers quick and late victims. With MIXED, flow 0 runs the second release: it knows
- * no ranks, and ends its wait if that is the youngest.
+ * It may be ended at any later time, which covers quick and late victims.
  *
  * What is checked:
  *   a  the waits that a victim has seen were a cycle at one moment
@@ -22,7 +21,6 @@
  *   TIES_LOSE_BOTH       of two waits of the same age, each takes itself for the younger one
  *   TIES_WIN_BOTH        each takes itself for the older one
  *   RANK_CHANGES         the rank of a wait is computed again for each report
- *   IGNORES_OLD_RELEASE  a victim is chosen although the second release ends the cycle
  */
 #ifndef N
 #define N 2
@@ -52,14 +50,7 @@
 #define REPORTED(a, unused) (report[a].since > 0)
 #define BY_AGE(a, b) (a == b || OLDER(a, b))
 #define BY_RANK(a, b) (report[a].rank < report[b].rank || (report[a].rank == report[b].rank && BY_AGE(a, b)))
-#define BY_RULE(a, b) (a == 0 || BY_RANK(a, b))
-#if defined(IGNORES_OLD_RELEASE)
-#define IS_LAST(b) (b == 0 -> ALL(BY_AGE, 0) : ALL(BY_RULE, b))
-#elif defined(MIXED)
-#define IS_LAST(b) (ALL(BY_AGE, 0) -> b == 0 : (b != 0 && ALL(BY_RULE, b)))
-#else
 #define IS_LAST(b) ALL(BY_RANK, b)
-#endif
 #define IS_VICTIM(b) (COEXIST && IS_LAST(b))
 #define WAITING(a, unused) (began[a] > 0)
 #define FRESH(a, unused) (began[a] > 0 && report[a].number == number[a] && report[a].confirmed == LAST)

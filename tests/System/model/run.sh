@@ -133,7 +133,6 @@ is_caught RELEASES_WHERE_GRANTED c "-DLEFTOVERS"
 model=deadlock
 holds "a deadlock has exactly one victim, and there is no victim without a deadlock" ""
 holds "the same with three flows" "-DN=3 -DWAITS=1"
-holds "the same if one flow runs the second release" "-DN=3 -DWAITS=1 -DMIXED"
 
 is_caught TRUSTS_OLD_REPORTS a ""
 is_caught CONFIRMED_BY_SCRIPT a ""
@@ -141,7 +140,6 @@ is_caught AGE_CHANGES b ""
 is_caught TIES_LOSE_BOTH b ""
 is_caught TIES_WIN_BOTH c ""
 is_caught RANK_CHANGES b ""
-is_caught IGNORES_OLD_RELEASE b ""
 
 model=answers
 holds "an idempotency key has one response, and its holder can store it" ""

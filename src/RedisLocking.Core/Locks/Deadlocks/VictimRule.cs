@@ -6,12 +6,6 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// </summary>
 internal enum VictimRule
 {
-    /// <summary>
-    /// The wait is aborted immediately if it's the youngest in a cycle, and never otherwise. This rule is assumed for wait reports from older library
-    /// versions, which have no <c>quick</c> field.
-    /// </summary>
-    Youngest,
-
     /// <summary>The victim is aborted as late as possible, so that the cycle has time to resolve without intervention.</summary>
     Late,
 

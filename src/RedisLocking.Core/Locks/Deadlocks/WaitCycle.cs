@@ -31,8 +31,7 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     public LockName LockReleasedByVictim => waits[^1].Name;
 
     /// <summary>
-    /// Gets the time at which the victim is aborted. That's the time at which the cycle formed if any wait uses <see cref="VictimRule.Quick"/>. The same
-    /// applies to <see cref="VictimRule.Youngest"/>, because such a wait doesn't report its timeout.
+    /// Gets the time at which the victim is aborted. That's the time at which the cycle formed if any wait uses <see cref="VictimRule.Quick"/>.
     /// </summary>
     public TimeSpan Due { get; } = GetDueTime(waits);
 

@@ -17,9 +17,7 @@ internal sealed class WaitGraph
             .ToLookup(pair => pair.hold.Name, pair => (pair.wait, pair.hold.Token));
     }
 
-    /// <summary>
-    /// Returns one cycle for each victim, even if it's too early to abort that victim. Victims that use <see cref="VictimRule.Youngest"/> are excluded.
-    /// </summary>
+    /// <summary>Returns one cycle for each victim, even if it's too early to abort that victim.</summary>
     /// <remarks>
     /// All waits are sorted, and the victim is the last wait of its cycle in that order. The order depends only on values that never
     /// change, so processes that search at different times choose the same victim.
@@ -27,23 +25,16 @@ internal sealed class WaitGraph
     public static List<WaitCycle> FindCycles(IEnumerable<WaitRecord> waits, TimeSpan now)
     {
         var graph = Reduce(waits);
-        var byAge = graph._waits
-            .OrderBy(wait => wait.Since)
-            .ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal)
-            .ThenBy(wait => wait.Id.Number)
-            .ToList();
 
-        // A process that uses VictimRule.Youngest (an older library version) aborts its wait if that's the youngest in a cycle, regardless of what this
-        // process decides. Such a cycle needs no other victim.
-        var abortedElsewhere = graph.FindVictimsOfYoungestRule(byAge);
-
-        // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
-        var preferredVictimsLast = byAge
-            .Except(abortedElsewhere)
+        // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail.
+        var preferredVictimsLast = graph._waits
             .OrderBy(wait => wait.Rule)
             .ThenBy(wait => wait.IsPreferredVictim)
-            .ThenByDescending(GetDueTimeForSorting);
-        return graph.FindCyclesInOrder(preferredVictimsLast, isAborted: cycle => cycle.IsDue(now));
+            .ThenByDescending(GetDueTimeForSorting)
+            .ThenBy(wait => wait.Since)
+            .ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal)
+            .ThenBy(wait => wait.Id.Number);
+        return graph.FindCyclesInOrder(preferredVictimsLast, now);
     }
 
     /// <summary>
@@ -94,22 +85,11 @@ internal sealed class WaitGraph
 
     private static TimeSpan GetDueTimeForSorting(WaitRecord wait) => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue;
 
-    private List<WaitRecord> FindVictimsOfYoungestRule(List<WaitRecord> byAge)
-    {
-        if (!byAge.Exists(wait => wait.Rule == VictimRule.Youngest))
-            return [];
-
-        return FindCyclesInOrder(byAge, isAborted: _ => true)
-            .Select(cycle => cycle.Victim)
-            .Where(wait => wait.Rule == VictimRule.Youngest)
-            .ToList();
-    }
-
     /// <summary>
     /// Considers the waits one at a time, and returns each cycle that a wait forms with the waits before it. That wait is the cycle's victim.
-    /// If <paramref name="isAborted"/> returns true for the cycle, the victim doesn't block later waits.
+    /// If the cycle is due, the victim is aborted and doesn't block later waits.
     /// </summary>
-    private List<WaitCycle> FindCyclesInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isAborted)
+    private List<WaitCycle> FindCyclesInOrder(IEnumerable<WaitRecord> waits, TimeSpan now)
     {
         HashSet<WaitRecord> survivors = [];
         List<WaitCycle> cycles = [];
@@ -119,7 +99,7 @@ internal sealed class WaitGraph
             if (FindDeadlock(wait, survivors) is not { } cycle)
                 continue;
             cycles.Add(cycle);
-            if (isAborted(cycle))
+            if (cycle.IsDue(now))
                 survivors.Remove(wait);
         }
 
