@@ -195,9 +195,7 @@ internal sealed partial class RedisLockAdministration(
             .OfType<LockKeys>()
             .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
             .ToArray();
-        var isCluster = runner.Connection.Cluster.IsKnownToBeCluster;
-        var nextCursor = isCluster ? page.Next?.ToString() : page.Next?.ToLegacyString();
-        return (keys, nextCursor);
+        return (keys, page.Next?.ToString());
     }
 
     /// <summary>

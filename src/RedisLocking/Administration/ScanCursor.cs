@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Text.RegularExpressions;
 
 namespace RedisLocking.Administration;
 
@@ -15,28 +13,23 @@ namespace RedisLocking.Administration;
 /// </param>
 /// <param name="Position">The SCAN cursor on that server.</param>
 /// <param name="Restarts">The number of consecutive server scans that had to be discarded.</param>
-internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server = null, string Position = ScanCursor.Start, int Restarts = 0)
+internal sealed record ScanCursor(SlotSet Pending, ServerState? Server = null, string Position = ScanCursor.Start, int Restarts = 0)
 {
     /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
-    // Maps each string that ToLegacyString returned to its full cursor, because that format can't identify the server process. If a caller passes
-    // back the same string instance, the scan can therefore still detect that the server was replaced.
-    private static readonly ConditionalWeakTable<string, ScanCursor> LegacyCursors = [];
+    private const string PositionOnlyPrefix = ServerState.OnlyNode + ".";
 
     public static ScanCursor First { get; } = new(SlotSet.All);
 
     /// <summary>Gets a slot that identifies the server to scan next.</summary>
     public int NextSlot => (Server?.Slots ?? Pending).Median;
 
-    /// <summary>Parses a cursor in the current or the legacy format.</summary>
+    /// <summary>Parses a cursor that this version or version 0.13.0 returned.</summary>
     /// <exception cref="ArgumentException">The string isn't a cursor from a previous page.</exception>
     public static ScanCursor Parse(string cursor)
     {
-        if (LegacyCursors.TryGetValue(cursor, out var known))
-            return known;
-
-        var parsed = TryParseCurrent(cursor) ?? TryParseLegacy(cursor);
+        var parsed = TryParseCurrent(cursor) ?? TryParsePositionOnly(cursor);
         if (parsed is null)
         {
             throw new ArgumentException(
@@ -77,17 +70,6 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         return this with { Server = continued, Position = position };
     }
 
-    /// <summary>
-    /// Formats the cursor in the legacy format, <c>-.position</c>, which is used for a server without hash slots. Previous versions of this library
-    /// can parse only that format, and a load balancer might route the request for the next page to one of them.
-    /// </summary>
-    public string ToLegacyString()
-    {
-        var text = $"{ServerState.OnlyNode}.{Position}";
-        LegacyCursors.Add(text, this);
-        return text;
-    }
-
     /// <summary>Formats the cursor as <c>restarts~pending</c>, followed by <c>~slots~node~runSource~runId~position</c> during a server's scan.</summary>
     public override string ToString() => Server is { } server
         ? string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}~{server.Slots}~{server.Node}~{server.Run.Source}~{server.Run.Id}~{Position}")
@@ -114,18 +96,18 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         return new ScanCursor(pending, server, position, restarts);
     }
 
-    /// <summary>Parses <c>node.position</c>, where the node is the 40-character ID of a Cluster node or a hyphen, as in <c>-.1792</c>.</summary>
-    private static ScanCursor? TryParseLegacy(string cursor)
+    /// <summary>
+    /// Parses a cursor such as <c>-.1792</c>, which a 0.13.0 process returns for a server without hash slots. During a rolling upgrade, a load
+    /// balancer can send the request for the next page to this process.
+    /// </summary>
+    private static ScanCursor? TryParsePositionOnly(string cursor)
     {
-        var match = LegacyCursorRegex().Match(cursor);
-        var position = match.Groups["position"].Value;
-        if (!match.Success || !IsPosition(position))
+        if (!cursor.StartsWith(PositionOnlyPrefix, StringComparison.Ordinal))
             return null;
 
-        // A legacy cursor for a Cluster doesn't identify the completed slots, so the scan restarts.
-        var isFromCluster = !cursor.StartsWith('-');
-        if (isFromCluster)
-            return First;
+        var position = cursor[PositionOnlyPrefix.Length..];
+        if (!IsPosition(position))
+            return null;
 
         var server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown);
         return First with { Server = server, Position = position };
@@ -146,7 +128,4 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         var slots = previous.Slots.Intersect(current.Slots);
         return slots.IsEmpty ? null : current with { Slots = slots };
     }
-
-    [GeneratedRegex(@"^(-|[^.~\s]{40})\.(?<position>[0-9]+)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex LegacyCursorRegex();
 }

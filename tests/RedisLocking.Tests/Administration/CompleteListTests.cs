@@ -105,23 +105,13 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task Single_server_cursor_has_the_format_that_released_versions_can_read()
-    {
-        await using var server = await RedisServer.StartAsync();
-        using var locks = Open(server.ConnectionString);
-        await HoldAsync(locks, 200);
-
-        (await locks.Administration.ListAsync(size: 64)).Next.ShouldNotBeNull().ShouldMatch(@"^-\.[0-9]+$");
-    }
-
-    [Fact]
-    public async Task Listing_resumes_from_the_cursor_of_a_released_version()
+    public async Task Listing_resumes_from_the_cursor_of_version_0_13()
     {
         await using var server = await RedisServer.StartAsync();
         using var locks = Open(server.ConnectionString);
         var names = await HoldAsync(locks, 200);
 
-        // Scan the first page as a released version does. Its cursor is "-." followed by the cursor of SCAN.
+        // Scan the first page as version 0.13.0 does. Its cursor is "-." followed by the cursor of SCAN.
         var scan = await server.CliAsync("SCAN", "0", "MATCH", "locks:{*}", "COUNT", "50");
         var scanCursor = scan.Items[0].Text;
         var scannedNames = scan.Items[1].Texts.Select(key => key!["locks:{".Length..^1]);
@@ -130,9 +120,6 @@ public sealed class CompleteListTests
 
         rest.Count.ShouldBeLessThan(200);
         rest.Union(scannedNames).ShouldBe(names, ignoreOrder: true);
-
-        // A cursor that refers to an unknown node restarts the listing.
-        (await ListAsync(locks, $"{new string('a', 40)}.17")).ShouldBe(names, ignoreOrder: true);
     }
 
     [Fact]
