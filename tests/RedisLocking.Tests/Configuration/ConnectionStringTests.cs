@@ -42,6 +42,7 @@ public sealed class ConnectionStringTests
 
     [Theory]
     [InlineData("a:6379,password=sec,ret", "in quotes")]
+    [InlineData("'redis://a:6379/sec'", "database number")]
     [InlineData("a:6379,password=sec,re=t", "quotes")]
     [InlineData("a:6379,syncTimeout=secret", "host:6379,option=value")]
     [InlineData("a:6379,username=app,password=secret", "user, password, ssl, defaultDatabase")]
