@@ -4,7 +4,7 @@ namespace RedisLocking.Jobs;
 public enum JobState
 {
     /// <summary>
-    /// The occurrence is neither complete nor running, and might have attempts left. Versions up to 0.7.0 don't record the maximum number of attempts.
+    /// The occurrence is neither complete nor running, and might have attempts left. A record that was stored before version 0.8.0 has no attempt limit.
     /// </summary>
     Unknown,
 

@@ -9,8 +9,7 @@ namespace RedisLocking.Optimistic.Listing;
 /// <summary>Lists entries by using a sorted index of their keys in Redis. If the index doesn't exist, it's built first.</summary>
 internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
 {
-    // A build restarts after a failover, and after each write by a process that runs the first release of this library, which doesn't
-    // maintain the index.
+    // A build restarts after a failover, and if the index is removed in the meantime.
     private const int MaxBuilds = 20;
 
     private const int AllSlots = -1;
@@ -70,7 +69,6 @@ internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, Stor
 
     private static StoreUnavailableException CreateInterruptedException(StoreKey rangeKey) => new(
         rangeKey.Name,
-        "building the key index was repeatedly interrupted by processes that run the first release of this library, which does not maintain the index. "
-        + "Upgrade those processes before you list entries",
+        "building the key index was repeatedly interrupted, for example by a failover. Try again, and check that no other client deletes keys of the store",
         mayHaveHappened: false);
 }

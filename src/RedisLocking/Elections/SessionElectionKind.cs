@@ -7,8 +7,7 @@ using RedisLocking.Sessions;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Represents an election whose leaderships are tied to a session. In Redis, they're regular leaderships with separate keys and renewals, so they're
-/// compatible with library versions that don't support elections in sessions.
+/// Represents an election whose leaderships are tied to a session. In Redis, they're regular leaderships with separate keys and renewals.
 /// </summary>
 internal sealed class SessionElectionKind(RedisSession session, LockStore store, AcquisitionServices services) : ElectionKind(store, services)
 {
