@@ -10,12 +10,6 @@ namespace RedisLocking.Administration;
 /// </summary>
 internal sealed partial class ScannedServer
 {
-    // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified. Version 2.8 doesn't have or need this overload,
-    // so it's found by reflection, and is null with that version.
-    private static readonly ExecuteInDatabaseMethod? ExecuteInDatabase = typeof(IServer)
-        .GetMethod(nameof(IServer.ExecuteAsync), [typeof(int?), typeof(string), typeof(ICollection<object>), typeof(CommandFlags)])
-        ?.CreateDelegate<ExecuteInDatabaseMethod>();
-
     private readonly ScriptRunner _runner;
     private readonly IDatabase _database;
     private readonly TimeSpan _deadline;
@@ -30,9 +24,6 @@ internal sealed partial class ScannedServer
         _node = node;
         _deadline = deadline;
     }
-
-    private delegate Task<RedisResult> ExecuteInDatabaseMethod(
-        IServer server, int? database, string command, ICollection<object> arguments, CommandFlags flags);
 
     /// <summary>Finds the server that currently owns a slot.</summary>
     public static async Task<ScannedServer> ForSlotAsync(ScriptRunner runner, IConnectionMultiplexer client, int slot, TimeSpan deadline)
@@ -125,14 +116,10 @@ internal sealed partial class ScannedServer
 
     private Task<RedisResult> SendAsync(string command, ICollection<object> arguments)
     {
-        Task<RedisResult> call;
-        if (_node is null)
-            call = _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary);
-        else if (ExecuteInDatabase is not null)
-            call = ExecuteInDatabase(_node, _database.Database, command, arguments, CommandFlags.None);
-        else
-            call = _node.ExecuteAsync(command, arguments);
-
+        // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified.
+        var call = _node is null
+            ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
+            : _node.ExecuteAsync(_database.Database, command, arguments);
         return _runner.WaitForReplyAsync(call, _deadline);
     }
 

@@ -12,7 +12,6 @@ namespace RedisLocking.Connections;
 /// <item>After a failover behind one DNS name, it stays connected to the previous primary. Only a new connection resolves the name again.</item>
 /// <item>It treats a promoted Cluster node as a replica for up to a minute.</item>
 /// <item>It reconnects with expired credentials.</item>
-/// <item>It doesn't recognize a Cluster that was down when the client was created.</item>
 /// <item>It loses a connection that is opened while the previous one is still closing, and might then report forever that it's connected.</item>
 /// <item>Its server disappears without closing the connection. The client then waits for as long as TCP retransmits.</item>
 /// </list>
@@ -73,22 +72,17 @@ internal sealed class ClientMonitor : IAsyncDisposable
     public void RequestCheck() => _check.Request();
 
     /// <summary>
-    /// Requests a check if a newly opened client is disconnected or doesn't recognize a Cluster. Nothing else might report the problem, because a client
-    /// raises no event if its first connection attempts fail, and a client that is used only for pub/sub makes no calls that could fail.
+    /// Requests a check if a newly opened client is disconnected. Nothing else might report the problem, because a client raises no event if its
+    /// first connection attempts fail, and a client that is used only for pub/sub makes no calls that could fail.
     /// </summary>
     public void OnOpened(IConnectionMultiplexer client)
     {
-        if (!client.IsConnected || ClientTopology.HasMissedCluster(client))
+        if (!client.IsConnected)
             RequestCheck();
     }
 
-    /// <summary>Checks a client that has reconnected. Its calls might succeed even though it doesn't recognize a Cluster.</summary>
-    public void OnRestored()
-    {
-        _factory.ClearFailure();
-        if (_getCurrentClient() is { } client && ClientTopology.HasMissedCluster(client))
-            RequestCheck();
-    }
+    /// <summary>Reports that the client has reconnected.</summary>
+    public void OnRestored() => _factory.ClearFailure();
 
     public async ValueTask DisposeAsync()
     {
@@ -125,7 +119,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
             return false;
         if (!client.IsConnected)
             return _factory.CanCredentialsChange;
-        return ClientTopology.HasOnlyReplicas(client) || ClientTopology.HasMissedCluster(client);
+        return ClientTopology.HasOnlyReplicas(client);
     }
 
     /// <summary>Runs one round of probing. Returns false if another round is needed.</summary>
@@ -191,7 +185,6 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private string? FindExpectedReason(ClientHealth health) => health switch
     {
         { HasOnlyReplicas: true } => "it reached no primary",
-        { HasMissedCluster: true } => "it did not recognize the Cluster",
         { HasMissedPromotion: true } => "it treated a promoted server as a replica",
         _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
         _ => null,

@@ -27,15 +27,6 @@ internal static class ClientTopology
         return server.IsReplica || isReplicaInEveryMap;
     }
 
-    /// <summary>
-    /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
-    /// Before version 2.12.27, StackExchange.Redis detects a Cluster from an <c>INFO</c> field that some servers lack. Only RESP2 connections are
-    /// affected, because RESP3 connections use the reply to <c>HELLO</c> instead.
-    /// </summary>
-    public static bool HasMissedCluster(IConnectionMultiplexer client) =>
-        client.GetServers().Any(static server =>
-            server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
-
     /// <summary>Formats the configured servers for use in messages.</summary>
     public static string FormatEndPoints(IConnectionMultiplexer client) =>
         string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointFormatter.Format));
@@ -55,15 +46,11 @@ internal static class ClientTopology
 
     private static string? DiagnoseApplicationManaged(IConnectionMultiplexer client)
     {
-        if (HasOnlyReplicas(client))
-        {
-            return "the application's Redis client reaches only a replica, which rejects writes. "
-                + "If a failover moves a DNS name to a new primary, the client remains connected to the previous server. "
-                + "To fix this, set ConnectionString so that RedisLocking creates a separate client that it can replace";
-        }
+        if (!HasOnlyReplicas(client))
+            return null;
 
-        return HasMissedCluster(client)
-            ? "the application's Redis client treats the Cluster as a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later"
-            : null;
+        return "the application's Redis client reaches only a replica, which rejects writes. "
+            + "If a failover moves a DNS name to a new primary, the client remains connected to the previous server. "
+            + "To fix this, set ConnectionString so that RedisLocking creates a separate client that it can replace";
     }
 }

@@ -45,7 +45,7 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
         await Parallel.ForAsync(0, slotCount, options, InitializeSlotAsync).ConfigureAwait(false);
 
         async ValueTask InitializeSlotAsync(int slot, CancellationToken loopCancellationToken) =>
-            await MarkFirstUseAsync(slot).WaitAsync(loopCancellationToken).ConfigureAwait(false);
+            await RunAsync(_firstUseScript, slot).WaitAsync(loopCancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -66,20 +66,6 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
         }
 
         _ = StartInAllSlotsAsync();
-    }
-
-    // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. Unlike a broken connection, that doesn't indicate a
-    // server problem, so retry once.
-    private async Task MarkFirstUseAsync(int slot)
-    {
-        try
-        {
-            await RunAsync(_firstUseScript, slot).ConfigureAwait(false);
-        }
-        catch (StoreFailure failure) when (failure.InnerException is RedisConnectionException { FailureType: ConnectionFailureType.InternalFailure })
-        {
-            await RunAsync(_firstUseScript, slot).ConfigureAwait(false);
-        }
     }
 
     private async Task StartInAllSlotsAsync()

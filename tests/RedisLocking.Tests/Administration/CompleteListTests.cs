@@ -32,8 +32,7 @@ public sealed class CompleteListTests
         using var locks = Open(cluster.ConnectionString);
         var names = await HoldAsync(locks, 200);
 
-        // Client 2.8 recognizes a Valkey Cluster only with this protocol.
-        await using var client = await ConnectAsync($"{cluster.ConnectionString},protocol=resp3");
+        await using var client = await ConnectAsync(cluster.ConnectionString);
         using var lister = Open(client);
         const int MinMoves = 12;
         const int MovesPerPage = 3;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using RedisLocking.Tests.Connections;
 using RedisLocking.TestSupport;
-using StackExchange.Redis;
 
 namespace RedisLocking.Tests.HoldOffs;
 
@@ -216,34 +215,6 @@ public sealed class RestartHoldOffTests
             }
         },
         "the server grants locks");
-
-    [Theory]
-    [InlineData(ConnectionFailureType.InternalFailure, true)]
-    [InlineData(ConnectionFailureType.SocketClosed, false)]
-    [NotOnGarnet]
-    public async Task InitializeAsync_retries_a_call_only_if_the_client_failed_to_write_it(ConnectionFailureType failure, bool isRetried)
-    {
-        await using var server = await RedisServer.StartAsync();
-        await using var client = await ConnectionMultiplexer.ConnectAsync($"{server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
-        var failuresLeft = 0;
-        var failing = UnreliableClient.Intercept(client, async call =>
-        {
-            var reply = await call;
-            var shouldFail = Interlocked.Decrement(ref failuresLeft) >= 0;
-            if (shouldFail)
-                throw new RedisConnectionException(failure, "Failed");
-            return reply;
-        });
-        await using var locks = new RedisLockProvider(
-            failing, new RedisLockOptions { RestartHoldOff = LongDuration, OperationDeadline = TestTimeouts.ServerCall });
-        await locks.InitializeAsync().WithTestTimeout();
-
-        failuresLeft = 1;
-        var thrown = await Record.ExceptionAsync(() => locks.InitializeAsync().WithTestTimeout());
-
-        thrown?.ShouldBeOfType<LockUnavailableException>();
-        (thrown is null).ShouldBe(isRetried);
-    }
 
     /// <summary>Simulates the end of the hold-off by moving its stored expiration time into the past.</summary>
     private static async Task ExpireHoldOffAsync(RedisServer server)

@@ -49,15 +49,9 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     /// <summary>Opens a store for the entries of one group. It uses a partition only if the server requires one.</summary>
     private RedisVersionedStore OpenStoreFor(string group) => OpenStore(profile == VendorProfile.EqualTags ? group : null);
 
-    /// <summary>
-    /// Opens an application-managed client. With RESP2, the minimum supported client version would treat a Valkey cluster as a single server.
-    /// </summary>
-    private async Task<ConnectionMultiplexer> OpenClientAsync()
-    {
-        var protocol = profile.Topology == VendorTopology.OneServer ? "resp2" : "resp3";
-        return DisposeAfterTest(
-            await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},protocol={protocol},connectTimeout=30000,asyncTimeout=30000"));
-    }
+    /// <summary>Opens an application-managed client.</summary>
+    private async Task<ConnectionMultiplexer> OpenClientAsync() =>
+        DisposeAfterTest(await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},connectTimeout=30000,asyncTimeout=30000"));
 
     private T DisposeAfterTest<T>(T opened)
         where T : IDisposable

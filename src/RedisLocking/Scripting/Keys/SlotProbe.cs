@@ -6,8 +6,7 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Detects whether the server has hash slots, by testing whether a script can use keys from two slots. If it can't, a second probe tests whether
-/// keys in the same slot can have different hash tags. The client's own detection isn't sufficient: it treats a sharded endpoint as a single server,
-/// and versions before 2.12.27 do the same for a Valkey Cluster. All processes must use the same key layout, regardless of their client version.
+/// keys in the same slot can have different hash tags. The client's own detection isn't sufficient: it treats a sharded endpoint as a single server.
 /// </summary>
 internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {

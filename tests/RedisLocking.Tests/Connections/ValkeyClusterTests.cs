@@ -1,15 +1,16 @@
-using RedisLocking.Connections;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
-/// <summary>Simulates a Valkey 9 Cluster, which has multiple databases and no <c>redis_mode</c> in <c>INFO</c>. Client 2.x doesn't recognize it.</summary>
+/// <summary>Simulates a Valkey 9 Cluster, which has multiple databases, and <c>server_mode</c> instead of <c>redis_mode</c> in <c>INFO</c>.</summary>
 [Tier.System]
-public sealed class UnrecognizedClusterTests : IAsyncLifetime
+public sealed class ValkeyClusterTests : IAsyncLifetime
 {
-    // The proxy renames the redis_mode field, and makes the server report more than one database.
-    private readonly TcpProxy _proxy = ReplyEdits.StartProxy(serverPort: 0, ("redis_mode:", "other_mode:"), ("databases\r\n$1\r\n1", "databases\r\n$1\r\n9"));
+    // The proxy renames the redis_mode field, and shortens the next name so that the reply keeps its length. It also reports more than one database.
+    private readonly TcpProxy _proxy = ReplyEdits.StartProxy(
+        serverPort: 0, ("redis_mode:cluster\r\nos:", "server_mode:cluster\r\no:"), ("databases\r\n$1\r\n1", "databases\r\n$1\r\n9"));
+
     private RedisServer _node = null!;
 
     private string ConnectionString => _proxy.Endpoint;
@@ -55,14 +56,11 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Diagnosis_recommends_RESP3_if_a_version_2_application_client_misses_the_Cluster()
+    public async Task Application_client_recognizes_the_Cluster()
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
 
-        var missesCluster = typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major < 3;
-        RecognizesCluster(application).ShouldBe(!missesCluster);
-        var diagnosis = ClientTopology.Diagnose(application, isLibraryManaged: false) ?? "";
-        diagnosis.Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(missesCluster);
+        RecognizesCluster(application).ShouldBeTrue();
     }
 
     private static bool RecognizesCluster(IConnectionMultiplexer? client) => client?.GetServers()[0] is { IsConnected: true, ServerType: ServerType.Cluster };
