@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Development;
 using RedisLocking.Core.Requests.Providers;
 using RedisLocking.Core.Text;
@@ -15,7 +16,8 @@ public static class InMemoryLockingServiceCollectionExtensions
     /// <summary>
     /// Registers an <see cref="InMemoryLockProvider"/> as <see cref="ILockProvider"/>, and its administration as
     /// <see cref="ILockAdministration"/>. It uses the registered <see cref="TimeProvider"/>, if there is one. The last
-    /// registration of a provider wins, so a call in a test replaces the application's.
+    /// registration of a provider wins, so a call in a test replaces the application's. If it replaces a configured Redis in the Production
+    /// environment, the application fails to start.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A delegate that configures the options. They are validated when the host starts.</param>
@@ -23,6 +25,7 @@ public static class InMemoryLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         AddValidatedOptions(services, Options.Options.DefaultName, configure);
+        services.TryAddSingleton(new InMemoryLocksMarker());
         services.TryAddSingleton(provider => Create(provider, Options.Options.DefaultName));
         AttributeGuards.Add(services);
         ProviderServices.Add(services, provider => provider.GetRequiredService<InMemoryLockProvider>().Answers);
