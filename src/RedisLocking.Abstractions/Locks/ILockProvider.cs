@@ -84,7 +84,7 @@ public interface ILockProvider
     /// <summary>
     /// Combines locks of any type into one lock that acquires all of them or none. The lease has the name and fencing token of the first
     /// lock, and <see cref="ILockLease.Parts"/> contains the individual leases. The lease is lost as soon as any part is lost, and
-    /// releasing it releases all parts.
+    /// releasing it releases all parts. If a lock is lost while the others are awaited, all of them are acquired again within the remaining wait.
     /// </summary>
     /// <param name="locks">
     /// From 1 to <see cref="MaxLocks"/> locks of this provider, with distinct names. Each lock in a nested <c>AllOf</c> counts toward the

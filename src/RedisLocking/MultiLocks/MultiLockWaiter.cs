@@ -16,7 +16,7 @@ namespace RedisLocking.MultiLocks;
 /// same waiter without a round trip to Redis.
 /// </remarks>
 internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
-    : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<MultiLockAttempt>
 {
     private readonly ILockLease[] _leases = new ILockLease[locks.Length];
     private ManualResetValueTaskSourceCore<MultiLockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
@@ -32,7 +32,7 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
     private ILockLease? LastAcquired => _acquiredCount > 0 ? _leases[order[_acquiredCount - 1]] : null;
 
     /// <summary>Starts waiting for the remaining time.</summary>
-    public ValueTask<ILockLease?> Start(TimeSpan remaining, TimeSpan now)
+    public ValueTask<MultiLockAttempt> Start(TimeSpan remaining, TimeSpan now)
     {
         if (remaining == TimeSpan.Zero)
             MarkTimedOut();
@@ -42,10 +42,10 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
     }
 
     /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>
-    public ValueTask<ILockLease?> OnJoined(TimeSpan startedAt)
+    public ValueTask<MultiLockAttempt> OnJoined(TimeSpan startedAt)
     {
         Arm(startedAt);
-        return new ValueTask<ILockLease?>(this, _completion.Version);
+        return new ValueTask<MultiLockAttempt>(this, _completion.Version);
     }
 
     public override RedisLease[] GetAcquired_NeedsGate() => Array.ConvertAll(order[.._acquiredCount], index => (RedisLease)_leases[index]);
@@ -69,22 +69,20 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
         }
 
         Disarm();
-        _completion.SetResult(MultiLockAttempt.Acquired(_leases));
+        _completion.SetResult(MultiLockAttempt.AcquiredInOrder(_leases));
     }
 
     public override void Fail(Exception failure) => ReleaseAcquired(() => _completion.SetException(failure));
 
-    ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
+    MultiLockAttempt IValueTaskSource<MultiLockAttempt>.GetResult(short token)
     {
         UnregisterCancellation();
-        var attempt = _completion.GetResult(token);
-        var lease = attempt.ToLease(order, Wait, OnConflict);
-        return AddToFlow(lease);
+        return _completion.GetResult(token);
     }
 
-    ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _completion.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<MultiLockAttempt>.GetStatus(short token) => _completion.GetStatus(token);
 
-    void IValueTaskSource<ILockLease?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<MultiLockAttempt>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
     private void RequestNext()

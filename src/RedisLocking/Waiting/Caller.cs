@@ -1,5 +1,6 @@
 using System.Threading.Tasks.Sources;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Waiting;
@@ -12,6 +13,11 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private ManualResetValueTaskSourceCore<LockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
+
+    /// <summary>
+    /// Gets or sets the record that tracks the lease in the caller's async flow. Null if this waiter isn't responsible for completing that record.
+    /// </summary>
+    public FlowEntry? FlowEntry { get; set; }
 
     public ValueTask<ILockLease?> Task => new(this, _completion.Version);
 
@@ -36,7 +42,8 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
         UnregisterCancellation();
         var attempt = _completion.GetResult(token);
         var lease = attempt.ToLease(Queue.Name, Wait, OnConflict);
-        return AddToFlow(lease);
+        FlowEntry?.Complete(lease);
+        return lease;
     }
 
     public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);

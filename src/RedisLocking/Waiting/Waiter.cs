@@ -1,5 +1,4 @@
 using RedisLocking.Core.Locks;
-using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Timing;
 
@@ -36,11 +35,6 @@ internal abstract partial class Waiter : IScheduled
 
     /// <summary>Gets or sets the time at which the wait started.</summary>
     public TimeSpan StartedAt { get; set; }
-
-    /// <summary>
-    /// Gets or sets the record that tracks the lease in the caller's async flow. Null if this waiter isn't responsible for completing that record.
-    /// </summary>
-    public FlowEntry? FlowEntry { get; set; }
 
     public bool IsCompleted => _isCompleted;
 
@@ -179,13 +173,6 @@ internal abstract partial class Waiter : IScheduled
 
     /// <summary>Removes the cancellation registration. Called by the waiting caller when it resumes.</summary>
     protected void UnregisterCancellation() => _registration.Unregister();
-
-    /// <summary>Completes <see cref="FlowEntry"/> with the lease, and returns the lease.</summary>
-    public ILockLease? AddToFlow(ILockLease? lease)
-    {
-        FlowEntry?.Complete(lease);
-        return lease;
-    }
 
     private void Schedule(TimeSpan afterStart)
     {

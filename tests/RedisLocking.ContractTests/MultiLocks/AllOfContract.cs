@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.MultiLocks;
 
-/// <summary>Defines the contract of AllOf. This file covers the lease, and the other files cover atomicity, waiting, and invalid input.</summary>
+/// <summary>Defines the contract of AllOf. This file covers the lease, and the other files cover atomicity, waiting, losses, and invalid input.</summary>
 public abstract partial class AllOfContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

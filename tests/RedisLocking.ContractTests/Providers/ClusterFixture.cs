@@ -1,12 +1,13 @@
+using RedisLocking.ContractTests.MultiLocks;
 using RedisLocking.ContractTests.Sessions;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>Supplies the Redis provider on a Cluster, for the session contract, whose implementation differs there.</summary>
+/// <summary>Supplies the Redis provider on a Cluster, for sessions and AllOf, whose implementations differ there.</summary>
 public sealed class ClusterFixture : RedisFixture
 {
     protected override VendorProfile Profile => VendorProfile.Cluster;
 
-    public override bool Supports(Type contract) => contract == typeof(SessionContract<>);
+    public override bool Supports(Type contract) => contract == typeof(SessionContract<>) || contract == typeof(AllOfContract<>);
 }

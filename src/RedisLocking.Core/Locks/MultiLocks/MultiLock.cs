@@ -5,7 +5,7 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// <summary>
 /// Acquires multiple locks together, either all of them or none. It first tries to acquire all of them in one step, and holds none if one
 /// is unavailable. If the caller specified a wait time, it then acquires them one at a time in name order. Two callers therefore can't
-/// deadlock, and can't both fail because of each other.
+/// deadlock, and can't both fail because of each other. If a lock is lost while the others are awaited, it releases all of them and starts again.
 /// </summary>
 /// <remarks>
 /// Each lock is a <em>part</em>. A part is <em>shared</em> if it has the <c>ShareHeld</c> option and reuses a lease that the caller already runs under. A
@@ -13,6 +13,10 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// </remarks>
 internal abstract class MultiLock : DistributedLock
 {
+    // Limits the attempts if a part is lost every time, for example because acquiring the other locks takes longer than its MaxHold. A caller
+    // with an infinite wait would otherwise acquire and release the locks forever.
+    private const int MaxLostAttempts = 10;
+
     private readonly TimeProvider _time;
 
     /// <exception cref="ArgumentException">A lock occurs twice.</exception>
@@ -78,27 +82,21 @@ internal abstract class MultiLock : DistributedLock
             part.EnforceFlowRules(wait);
 
         var entry = FlowEntry.Add();
-        return entry.CompleteAsync(AcquireUnsharedPartsAsync(shared, wait, onConflict, cancellationToken));
+        return entry.CompleteAsync(AcquireUntilAllAreHeldAsync(shared, wait, onConflict, cancellationToken));
     }
 
-    protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        var budget = new WaitBudget(_time, wait);
-        MultiLockAttempt attempt;
-        if (wait == TimeSpan.Zero)
-        {
-            attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
-            if (immediate is not null)
-                attempt = immediate.Value;
-            else
-                attempt = await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
-        }
+    protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        AcquireUntilAllAreHeldAsync(shared: null, wait, onConflict, cancellationToken);
 
-        return attempt.ToLease(Order, wait, onConflict);
+    /// <summary>Acquires each lock once within <paramref name="wait"/>. A lock can be lost again by the time that the last one is acquired.</summary>
+    protected virtual async ValueTask<MultiLockAttempt> AttemptAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (wait == TimeSpan.Zero)
+            return await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
+
+        var budget = new WaitBudget(_time, wait);
+        var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
+        return immediate ?? await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -125,11 +123,33 @@ internal abstract class MultiLock : DistributedLock
     protected ValueTask<MultiLockAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
         AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<ILockLease?> AcquireUnsharedPartsAsync(
-        ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    /// <summary>Makes attempts until one ends with all locks held, or with a conflict. A loss at the end of the wait is reported as a conflict.</summary>
+    /// <exception cref="LockLostException">A shared part was lost, or a part was lost in each of the allowed attempts.</exception>
+    private async ValueTask<ILockLease?> AcquireUntilAllAreHeldAsync(
+        ILockLease?[]? shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        var attempt = await AcquireInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
-        return attempt.ToLease(Order, wait, onConflict);
+        var budget = new WaitBudget(_time, wait);
+        var remaining = wait;
+        for (var attemptCount = 1; ; attemptCount++)
+        {
+            var attempt = shared is null
+                ? await AttemptAsync(remaining, onConflict, cancellationToken).ConfigureAwait(false)
+                : await AcquireInOrderAsync(budget, onConflict, cancellationToken, shared).ConfigureAwait(false);
+            if (attempt.FindLostPart() is not { } lost)
+                return attempt.ToLease(Order, wait, onConflict);
+
+            // Waiting for the lost lock while holding the later ones would violate the name order, which prevents deadlocks.
+            await ReleaseUnusedAsync(attempt.Leases!, Order, Order.Length).ConfigureAwait(false);
+
+            // A shared part belongs to the enclosing scope, so this call can't acquire it again.
+            if (lost is SharedLease || attemptCount >= MaxLostAttempts)
+                lost.ThrowIfLost();
+
+            cancellationToken.ThrowIfCancellationRequested();
+            remaining = budget.Remaining;
+            if (remaining == TimeSpan.Zero)
+                return MultiLockAttempt.Conflict(lost.Name, retryAfter: null).ToLease(Order, wait, onConflict);
+        }
     }
 
     /// <summary>
@@ -159,7 +179,7 @@ internal abstract class MultiLock : DistributedLock
                 FlowLeases.AddToFlow(lease);
             }
 
-            return MultiLockAttempt.Acquired(leases);
+            return MultiLockAttempt.AcquiredInOrder(leases);
         }
         catch (LockConflictException conflict)
         {

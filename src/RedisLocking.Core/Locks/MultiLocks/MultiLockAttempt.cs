@@ -12,9 +12,18 @@ internal readonly record struct MultiLockAttempt(ILockLease[]? Leases, LockName?
     /// <summary>Gets the deadlock that caused the conflict, or null.</summary>
     public LockDeadlockException? Deadlock { get; init; }
 
+    private bool WasSequential { get; init; }
+
+    /// <summary>Creates the result for locks that were acquired in one step.</summary>
     public static MultiLockAttempt Acquired(ILockLease[] leases) => new(leases, ConflictingName: null, RetryAfter: null);
 
+    /// <summary>Creates the result for locks that were acquired one at a time.</summary>
+    public static MultiLockAttempt AcquiredInOrder(ILockLease[] leases) => Acquired(leases) with { WasSequential = true };
+
     public static MultiLockAttempt Conflict(LockName conflictingName, TimeSpan? retryAfter) => new(Leases: null, conflictingName, retryAfter);
+
+    /// <summary>Returns a lease that was lost while the other locks were awaited, or null if there is none.</summary>
+    public ILockLease? FindLostPart() => WasSequential ? Array.Find(Leases!, IsLost) : null;
 
     /// <summary>Returns one lease for all locks. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
     /// <param name="order">The indexes of the locks in acquisition order.</param>
@@ -37,4 +46,7 @@ internal readonly record struct MultiLockAttempt(ILockLease[]? Leases, LockName?
             (lease as LockLease)?.RestartMinHold();
         return new MultiLockLease(leases, order);
     }
+
+    // IsLive avoids allocating the source of the Lost token.
+    private static bool IsLost(ILockLease part) => part is LockLease lease ? !lease.IsLive : part.Lost.IsCancellationRequested;
 }
