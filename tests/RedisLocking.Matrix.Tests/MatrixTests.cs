@@ -12,11 +12,14 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     private static readonly Type[] EndpointDimensions =
     [
         typeof(Hosting), typeof(Routing), typeof(Attachment), typeof(Pipeline), typeof(Binding), typeof(Filtering), typeof(Container),
-        typeof(Shape), typeof(Kind), typeof(WhenValueIsMissing), typeof(Accepts), typeof(ReturnValue), typeof(Entrance),
+        typeof(Shape), typeof(Kind), typeof(WhenMissing), typeof(Accepts), typeof(ReturnValue), typeof(Entrance),
     ];
 
     [Fact]
     public void No_handler_runs_with_a_value_whose_lock_is_held_elsewhere() => ShouldNotFind(Fault.RunsUnlockedSilently);
+
+    [Fact]
+    public void No_handler_runs_without_a_lock_if_its_value_is_missing_or_null() => ShouldNotFind(Fault.RunsWithoutValue);
 
     [Fact]
     public void Handler_runs_unlocked_after_a_startup_warning_only_in_permitted_cases() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);

@@ -14,6 +14,9 @@ namespace RedisLocking.Matrix.Tests.Applications;
 /// <summary>Contains the response to a request, and the value that the handler received each time it ran.</summary>
 internal sealed partial record RequestOutcome(int Status, string? ContentType, string Body, object?[] Runs, int FilterCalls)
 {
+    /// <summary>Gets the names of the locks that the handler held.</summary>
+    public string[] HeldLocks { get; init; } = [];
+
     public bool IsAccepted => Status is >= 200 and < 400;
 
     public bool Matches(RequestOutcome other) =>
@@ -100,6 +103,6 @@ internal sealed class RunningApplication : IAsyncDisposable
     {
         var values = _probe.TakeValues();
         var filterCalls = _probe.TakeFilterCalls();
-        return new(status, contentType, body, values, filterCalls);
+        return new(status, contentType, body, values, filterCalls) { HeldLocks = _probe.TakeHeldLocks() };
     }
 }

@@ -136,7 +136,7 @@ internal sealed partial class TestRequest
     private string ToJsonValue(string value)
     {
         var isNumber = _cell.Endpoint.Kind is not Kind.Text && JsonNumberRegex().IsMatch(value);
-        var literal = isNumber ? value : JsonSerializer.Serialize(value);
+        var literal = isNumber || value is "null" ? value : JsonSerializer.Serialize(value);
 
         // A list gets an arbitrary second element.
         return _cell.Endpoint.Kind is Kind.NumberList ? $"[{literal},9]" : literal;

@@ -114,6 +114,7 @@ internal static class CombinationRules
         // Only with these carriers is it certain that the default value came from the client.
         Spelling.DefaultOfType => request.Carrier == request.Endpoint.DefaultCarrier || request.Carrier.IsLarge() || request.Carrier is Carrier.Utf16Json,
         Spelling.Empty => request.Carrier is not Carrier.Route,
+        Spelling.JsonNull => request.Carrier is Carrier.Json or Carrier.LargeJson,
 
         // A header can contain only ASCII, and the server trims it.
         Spelling.Rare or Spelling.Padded => !request.Carrier.IsHeader(),

@@ -49,6 +49,7 @@ internal enum Spelling
     Padded,
     DefaultOfType,
     Empty,
+    JsonNull,
     WithBrace,
     WithControlCharacter,
     TooLong,

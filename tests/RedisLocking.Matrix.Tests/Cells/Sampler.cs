@@ -70,9 +70,9 @@ internal sealed class Sampler(int seed)
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
         {
-            var neverRejecting = GetEndpoints(application).Where(cell => cell.NeverRejects).ToArray();
-            var lists = PickOnePerKey(neverRejecting.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
-            var enumerations = PickOnePerKey(neverRejecting.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
+            var validating = GetEndpoints(application).Where(cell => cell.ValidatesFirst).ToArray();
+            var lists = PickOnePerKey(validating.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
+            var enumerations = PickOnePerKey(validating.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
             var endpoints = AssignNames(lists.Union(enumerations));
             yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => GetPlainRequests(endpoint).Union(GetLateBoundRequests(endpoint)))]);
         }
@@ -114,7 +114,7 @@ internal sealed class Sampler(int seed)
     [
         .. from shape in Enum.GetValues<Shape>()
            from kind in Enum.GetValues<Kind>()
-           from whenMissing in Enum.GetValues<WhenValueIsMissing>()
+           from whenMissing in Enum.GetValues<WhenMissing>()
            from accepts in Enum.GetValues<Accepts>()
            from returns in Enum.GetValues<ReturnValue>()
            let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns)

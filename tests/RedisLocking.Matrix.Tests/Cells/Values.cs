@@ -38,6 +38,7 @@ internal static class Values
         (Spelling.Padded, _) => $" {Rows[kind].Documented}",
         (Spelling.DefaultOfType, _) => Rows[kind].Default,
         (Spelling.Empty, _) => "",
+        (Spelling.JsonNull, _) => "null",
         (Spelling.WithBrace, Kind.Text) => "a{n",
         (Spelling.WithControlCharacter, Kind.Text) => "a\tn",
         (Spelling.TooLong, Kind.Text) => new string('a', 1100),

@@ -156,8 +156,8 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         if (_application.Attachment != target)
             return "";
 
-        return endpoint.NeverRejects
+        return endpoint.ValidatesFirst
             ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
-            : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""";
+            : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.Reject)]""";
     }
 }

@@ -7,12 +7,16 @@ namespace RedisLocking.Matrix.Tests.Handlers;
 public sealed class Probe
 {
     private readonly List<object?> _values = [];
+    private readonly List<string> _heldLocks = [];
     private int _filterCalls;
 
     /// <summary>Records a handler call, and returns the response text.</summary>
     public static string Record(HttpContext http, object? value)
     {
-        http.RequestServices.GetRequiredService<Probe>()._values.Add(value);
+        var probe = http.RequestServices.GetRequiredService<Probe>();
+        probe._values.Add(value);
+        if (http.RequestServices.GetService<ILockLeaseAccessor>()?.Lease is { } lease)
+            probe._heldLocks.AddRange(lease.Parts.Append(lease).Select(part => part.Name.Value));
         return $"ran with <{value}>";
     }
 
@@ -20,10 +24,14 @@ public sealed class Probe
 
     internal int TakeFilterCalls() => Interlocked.Exchange(ref _filterCalls, 0);
 
-    internal object?[] TakeValues()
+    internal object?[] TakeValues() => Take(_values);
+
+    internal string[] TakeHeldLocks() => Take(_heldLocks);
+
+    private static T[] Take<T>(List<T> recorded)
     {
-        object?[] values = [.. _values];
-        _values.Clear();
-        return values;
+        T[] items = [.. recorded];
+        recorded.Clear();
+        return items;
     }
 }

@@ -8,6 +8,9 @@ internal enum Fault
 {
     RunsUnlockedSilently,
 
+    /// <summary>The handler received no value, and held neither the default's lock nor another one.</summary>
+    RunsWithoutValue,
+
     /// <summary>A warning was logged at startup, but <see cref="Allowances"/> requires a lock.</summary>
     RunsUnlockedAfterWarning,
     ConflictIsNot409,
