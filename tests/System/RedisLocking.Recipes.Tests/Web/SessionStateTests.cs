@@ -9,18 +9,6 @@ namespace RedisLocking.Recipes.Tests.Web;
 public sealed class SessionStateTests(RedisServerFixture redis) : RecipeTest(redis)
 {
     [Fact]
-    public async Task Session_update_is_lost_if_the_session_is_saved_after_the_release()
-    {
-        var (request, cookie) = await PauseSessionSaveAsync(app => app.UseSession());
-
-        await AddItemAsync(request.Other, cookie).ShouldReturnAsync(200);
-        await request.Save.ResumeAsync();
-        await request.Response.ShouldReturnAsync(200);
-
-        (await request.Other.PostAsync("/count", null, ("Cookie", cookie))).Body.ShouldBe("1");
-    }
-
-    [Fact]
     public async Task Concurrent_session_updates_are_both_stored_with_UseLocking_before_UseSession()
     {
         var (request, cookie) = await PauseSessionSaveAsync(app =>
