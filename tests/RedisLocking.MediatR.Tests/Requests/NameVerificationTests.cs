@@ -111,6 +111,17 @@ public sealed class NameVerificationTests
         (await app.Sender.Send(new Order([" a ", null, "b"]))).ShouldBe("sku:a");
     }
 
+    [Fact]
+    public async Task Stream_whose_behavior_changes_a_value_throws_before_it_returns_an_item()
+    {
+        await using var app = new TestApp().Stream<Export, int>((_, _) => AsyncEnumerable.Range(0, 2));
+        app.Services.AddSingleton<IStreamPipelineBehavior<Export, int>, UserSetter>();
+
+        await Should.ThrowAsync<InvalidOperationException>(async () => await app.Sender.CreateStream(new Export()).AnyAsync());
+
+        await app.ShouldBeFreeAsync($"export:{Guid.Empty}");
+    }
+
     private static Task<string> SetUser(UserRequest request, RequestHandlerDelegate<string> next)
     {
         request.UserId = Ada;
@@ -148,14 +159,26 @@ public sealed class NameVerificationTests
     [Locked("sku:{Skus|trim}")]
     private sealed record Order(List<string?> Skus) : IRequest<string>;
 
+    [Locked("export:{UserId}")]
+    private sealed record Export : IStreamRequest<int>
+    {
+        public Guid UserId { get; set; }
+    }
+
     private sealed class Behavior<TRequest>(Step<TRequest> step) : IPipelineBehavior<TRequest, string>
         where TRequest : notnull
     {
         public Task<string> Handle(TRequest request, RequestHandlerDelegate<string> next, CancellationToken cancellationToken) => step(request, next);
     }
 
-    private sealed class UserSetter : IRequestPreProcessor<Withdraw>
+    private sealed class UserSetter : IRequestPreProcessor<Withdraw>, IStreamPipelineBehavior<Export, int>
     {
         public Task Process(Withdraw request, CancellationToken cancellationToken) => Task.FromResult(request.UserId = Ada);
+
+        public IAsyncEnumerable<int> Handle(Export request, StreamHandlerDelegate<int> next, CancellationToken cancellationToken)
+        {
+            request.UserId = Ada;
+            return next();
+        }
     }
 }
