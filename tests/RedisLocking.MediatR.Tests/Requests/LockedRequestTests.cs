@@ -26,6 +26,14 @@ public sealed class LockedRequestTests
     public void Derived_request_inherits_the_lock_of_its_base_type() => Find<DerivedRequest>().ShouldNotBeNull();
 
     [Fact]
+    public void Derived_request_must_list_or_replace_the_lock_of_its_base_type()
+    {
+        Should.Throw<InvalidOperationException>(() => Find<HidingRequest>()).Message.ShouldContain("hides the lock \"order\" of OrderRequest");
+        Find<ExtendingRequest>()!.Templates.Count.ShouldBe(2);
+        Find<DerivedFromReplacing>()!.Templates.ShouldHaveSingleItem().Text.ShouldBe("invoice");
+    }
+
+    [Fact]
     public void Attribute_of_a_derived_request_replaces_the_lock_of_its_base_type() =>
         Find<DerivedRequestWithAttribute>().ShouldNotBeNull().Templates.Select(template => template.Text).ShouldBe(["derived:{Id}"]);
 
@@ -71,7 +79,7 @@ public sealed class LockedRequestTests
 
     private sealed record DerivedRequest(int Id) : WaitingRequest(Id);
 
-    [Locked("derived:{Id}")]
+    [Locked("derived:{Id}", Replaces = true)]
     private sealed record DerivedRequestWithAttribute(int Id) : WaitingRequest(Id);
 
     private sealed record NamedLockRequest(LockName LockName) : IRequest, ILockedRequest;
@@ -141,4 +149,18 @@ public sealed class LockedRequestTests
 
     [Locked("a:{Id}")]
     private sealed record TemplateAndLockName(int Id, LockName LockName) : IRequest, ILockedRequest;
+
+    [Locked("order")]
+    private abstract record OrderRequest;
+
+    [Locked("invoice")]
+    private sealed record HidingRequest : OrderRequest;
+
+    [Locked("invoice", "order")]
+    private sealed record ExtendingRequest : OrderRequest;
+
+    [Locked("invoice", Replaces = true)]
+    private abstract record ReplacingRequest : OrderRequest;
+
+    private sealed record DerivedFromReplacing : ReplacingRequest;
 }
