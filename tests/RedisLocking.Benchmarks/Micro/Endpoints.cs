@@ -14,7 +14,7 @@ internal sealed class Endpoints
 
     private Endpoints(bool locking)
     {
-        _services = new ServiceCollection().AddLogging().AddRouting().AddInMemoryLocking().AddLocking().BuildServiceProvider();
+        _services = new ServiceCollection().AddLogging().AddRouting().AddRedisLocks().AddInMemoryLocking().BuildServiceProvider();
         Locks = _services.GetRequiredService<ILockProvider>();
         var app = new ApplicationBuilder(_services);
         if (locking)

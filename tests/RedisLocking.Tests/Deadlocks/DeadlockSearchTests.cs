@@ -172,8 +172,12 @@ public sealed class DeadlockSearchTests
             () => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(LongWait).AsTask());
     }
 
-    private static RedisLockOptions CreateOptions(string? connectionString) =>
-        new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter, QuickVictim = true } };
+    private static RedisLockOptions CreateOptions(string? connectionString) => new()
+    {
+        ConnectionString = connectionString,
+        OperationDeadline = TestTimeouts.ServerCall,
+        Deadlocks = { SearchAfter = SearchAfter, QuickVictim = true },
+    };
 
     /// <summary>Makes two providers acquire the locks "a" and "b" in opposite orders, and asserts that exactly one of their waits fails.</summary>
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)

@@ -36,7 +36,8 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task Deadlock_between_two_providers_fails_one_caller()
     {
-        static void ConfigureDeadlockSearch(RedisLockOptions options) => options.Deadlocks = new() { SearchAfter = TimeSpan.FromMilliseconds(50), QuickVictim = true };
+        static void ConfigureDeadlockSearch(RedisLockOptions options) =>
+            options.Deadlocks = new() { SearchAfter = TimeSpan.FromMilliseconds(50), QuickVictim = true };
         var locks = OpenLocks(ConfigureDeadlockSearch);
         var others = OpenLocks(ConfigureDeadlockSearch);
         var firstFlow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
