@@ -55,19 +55,6 @@ internal static class LeaseHandleFormat
         throw CreateInvalidHandleException(inner: null);
     }
 
-    /// <summary>Determines whether the handle is valid and contains a minimum hold time, which requires version 2 of the format.</summary>
-    public static bool HasMinHold(LeaseHandle handle)
-    {
-        try
-        {
-            return Read(handle).Any(static grant => grant.MinHold is not null);
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
-    }
-
     private static void WriteGrant(BinaryWriter writer, DetachedGrant grant, bool includeMinHold)
     {
         writer.Write(grant.Kind);
