@@ -75,6 +75,8 @@ public sealed class PackedClone : IAsyncLifetime
     /// <inheritdoc cref="CommandLine.RunAsync"/>
     public Task<string> RunAsync(string folder, string command) => CommandLine.RunAsync(folder, command, _environment);
 
+    public Task<(int ExitCode, string Output)> TryRunAsync(string folder, string command) => CommandLine.TryRunAsync(folder, command, _environment);
+
     /// <summary>Builds a project outside the repository that installs one package.</summary>
     /// <returns>The build output, even if the build fails.</returns>
     internal async Task<string> BuildAsync(string package, string sdk, string source)
@@ -96,7 +98,7 @@ public sealed class PackedClone : IAsyncLifetime
               </ItemGroup>
             </Project>
             """);
-        var (_, output) = await CommandLine.TryRunAsync(folder, "dotnet build", _environment);
+        var (_, output) = await TryRunAsync(folder, "dotnet build");
         return output;
     }
 

@@ -47,10 +47,11 @@ public sealed class ProjectLayoutTests(PackedClone clone)
             """<Project Sdk="Microsoft.NET.Sdk.Web"><ItemGroup><ProjectReference Include="../Orders/Orders.csproj" /></ItemGroup></Project>""");
         await WriteAsync("Host/Program.cs", "var app = WebApplication.Create(); app.MapOrders(); app.MapRefunds();");
 
-        var output = await clone.RunAsync(folder, "dotnet build Host");
+        var (exitCode, output) = await clone.TryRunAsync(folder, "dotnet build Host");
 
-        output.ShouldContain("warning RL0010: The services that enforce [Locked] in MapOrders");
-        output.ShouldContain("warning RL0010: The services that enforce [Locked] in MapRefunds");
+        exitCode.ShouldNotBe(0);
+        output.ShouldContain("error RL0010: The services that enforce [Locked] in MapOrders");
+        output.ShouldContain("error RL0010: The services that enforce [Locked] in MapRefunds");
 
         Task WriteAsync(string path, string text)
         {
