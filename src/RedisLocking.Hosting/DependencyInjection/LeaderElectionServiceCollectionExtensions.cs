@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RedisLocking;
+using RedisLocking.Core.Locks;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Elections;
 using RedisLocking.Retries;
@@ -51,7 +52,10 @@ public static class LeaderElectionServiceCollectionExtensions
                     provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease));
                 var electedService = provider.GetRequiredService<TService>();
                 var lifetime = provider.GetService<IHostApplicationLifetime>();
-                return new LeaderElectedHost(lazyElection, options, electedService, status, lifetime, provider.GetTime(), provider.GetLogger());
+                return new LeaderElectedHost(lazyElection, options, electedService, status, lifetime, provider.GetTime(), provider.GetLogger())
+                {
+                    Fence = options.IsFenced ? provider.GetService<IWorkFence>() : null,
+                };
             });
     }
 }

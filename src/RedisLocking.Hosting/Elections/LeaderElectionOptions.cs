@@ -20,6 +20,13 @@ public sealed class LeaderElectionOptions
     /// <value>The default is null, which uses the provider's options.</value>
     public LeaseOptions? Lease { get; set; }
 
+    /// <summary>
+    /// Gets or sets a value indicating whether contexts with <c>AddFence</c> check the service's fencing token. Set it to false if the service uses a
+    /// read-only database role.
+    /// </summary>
+    /// <value>The default is true.</value>
+    public bool IsFenced { get; set; } = true;
+
     /// <summary>Gets or sets the service key of the provider to use, if the application has multiple providers.</summary>
     /// <value>The default is null, which uses the provider without a key.</value>
     /// <remarks>The service key of an <see cref="ILockProvider"/>.</remarks>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Jobs;
 
@@ -7,6 +8,9 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
 {
     /// <summary>Gets a value indicating whether the job's constructor is known to need a service that isn't registered.</summary>
     public bool HasUnregisteredDependency { get; init; }
+
+    /// <summary>Gets the fence for the job's runs, or null if they aren't fenced.</summary>
+    public IWorkFence? Fence { get; init; }
 
     /// <summary>Creates the job without running it, so that an unregistered dependency causes a failure at startup instead of at the first run.</summary>
     /// <returns>The exception from the application's own code, if any. That code might need a migration or a server that isn't available yet.</returns>
@@ -23,7 +27,12 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
         }
     }
 
-    public Task RunAsync(JobRun run, CancellationToken cancellationToken) => UseAsync(job => job.RunAsync(run, cancellationToken));
+    public Task RunAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        return Fence is null ? RunInScopeAsync() : Fence.RunAsync($"Job '{run.Lease.Name}'", run.Lease, RunInScopeAsync);
+
+        Task RunInScopeAsync() => UseAsync(job => job.RunAsync(run, cancellationToken));
+    }
 
     // The container has no dedicated exception type for a missing service, a circular dependency or an invalid lifetime, so check the exception's
     // source. An exception without a source is also attributed to the container.

@@ -58,8 +58,9 @@ public sealed class BatchJobTests(RedisServerFixture redis) : RecipeTest(redis)
         var newJob = RunJobAsync(other);
         await WaitForWaiterAsync("account:1");
 
-        await save.ResumeAsync();
-        await staleJob.ShouldThrowAsync<LockLostException>();
+        // The job collects the rejection in an AggregateException, unless it has already detected the loss of its lease.
+        await save.ResumeAsync().ShouldThrowAsync<LockLostException>();
+        (await Assert.ThrowsAnyAsync<Exception>(() => staleJob)).ToString().ShouldContain(nameof(LockLostException));
         await newJob;
 
         await BalancesShouldBeAsync(-1, -1);

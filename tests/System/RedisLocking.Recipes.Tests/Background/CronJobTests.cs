@@ -8,7 +8,7 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
     [Fact]
     public async Task Fenced_job_cannot_save_after_another_instance_has_taken_over()
     {
-        var save = await TakeOverAsync<Billing>();
+        var save = await TakeOverAsync(isFenced: true);
 
         await save.ResumeAsync().ShouldThrowAsync<LockLostException>();
 
@@ -16,9 +16,9 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
     }
 
     [Fact]
-    public async Task Job_with_only_AddFence_saves_a_duplicate_after_a_takeover()
+    public async Task Job_that_opts_out_of_the_fence_saves_a_duplicate_after_a_takeover()
     {
-        var save = await TakeOverAsync<UnfencedBilling>();
+        var save = await TakeOverAsync(isFenced: false);
 
         await save.ResumeAsync();
 
@@ -51,8 +51,7 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
 
     private Task<List<DateTimeOffset>> GetPeriodsAsync() => QueryAsync(db => db.Invoices.Select(invoice => invoice.Period).ToListAsync());
 
-    private async Task<PausedWrite> TakeOverAsync<TJob>()
-        where TJob : class, ICronJob
+    private async Task<PausedWrite> TakeOverAsync(bool isFenced)
     {
         var save = Writes.PauseNext();
         await StartAsync(configure: AddJob);
@@ -62,32 +61,20 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
         await Eventually.BecomesTrueAsync(() => QueryAsync(db => db.Invoices.AnyAsync()), "the second instance has repeated the occurrence");
         return save;
 
-        static void AddJob(WebApplicationBuilder builder) => builder.Services.AddCronJob<TJob>("billing", "* * * * * *");
+        void AddJob(WebApplicationBuilder builder) => builder.Services.AddCronJob<Billing>("billing", "* * * * * *", job => job.IsFenced = isFenced);
     }
 
     #region job-fence
     public sealed class Billing(ShopDb db) : ICronJob
     {
-        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => run.Lease.RunWithFenceAsync(async () =>
+        public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
             if (await db.Invoices.AnyAsync(invoice => invoice.Period == run.Occurrence, cancellationToken))
                 return;   // A previous attempt has committed.
 
             db.Invoices.Add(new Invoice(Period: run.Occurrence));
             await db.SaveChangesAsync(cancellationToken);
-        });
-    }
-    #endregion
-
-    private sealed class UnfencedBilling(ShopDb db) : ICronJob
-    {
-        public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
-        {
-            if (await db.Invoices.AnyAsync(invoice => invoice.Period == run.Occurrence, cancellationToken))
-                return;
-
-            db.Invoices.Add(new Invoice(run.Occurrence));
-            await db.SaveChangesAsync(cancellationToken);
         }
     }
+    #endregion
 }

@@ -6,15 +6,15 @@ public sealed class LeaderTests(RedisServerFixture redis) : RecipeTest(redis)
     [Fact]
     public async Task Fenced_leader_cannot_save_after_it_was_replaced()
     {
-        var save = await ReplaceLeaderAsync<Outbox>();
+        var save = await ReplaceLeaderAsync(isFenced: true);
 
         await save.ResumeAsync().ShouldThrowAsync<LockLostException>();
     }
 
     [Fact]
-    public async Task Leader_with_only_AddFence_overwrites_the_update_of_its_successor()
+    public async Task Leader_that_opts_out_of_the_fence_overwrites_the_update_of_its_successor()
     {
-        var save = await ReplaceLeaderAsync<UnfencedOutbox>();
+        var save = await ReplaceLeaderAsync(isFenced: false);
 
         await save.ResumeAsync();
 
@@ -25,7 +25,7 @@ public sealed class LeaderTests(RedisServerFixture redis) : RecipeTest(redis)
     public async Task Leader_loop_starts_again_after_an_exception()
     {
         Writes.FailNext();
-        await StartCandidateAsync<Outbox>();
+        await StartCandidateAsync();
 
         await WaitForBalanceAsync(10);
 
@@ -35,9 +35,9 @@ public sealed class LeaderTests(RedisServerFixture redis) : RecipeTest(redis)
     [Fact]
     public async Task Follower_is_healthy_and_takes_over_the_work_and_the_traffic_in_a_deployment()
     {
-        var leader = await StartCandidateAsync<Outbox>();
+        var leader = await StartCandidateAsync();
         await WaitForBalanceAsync(10);
-        var follower = await StartCandidateAsync<Outbox>();
+        var follower = await StartCandidateAsync();
         (await ProbeAsync(leader)).ShouldBe((Health: 200, Leader: 200));
         (await ProbeAsync(follower)).ShouldBe((Health: 200, Leader: 503));
 
@@ -65,17 +65,17 @@ public sealed class LeaderTests(RedisServerFixture redis) : RecipeTest(redis)
 
     private static Task ProcessPendingAsync(ShopDb db, CancellationToken ct) => db.CreditAsync(1, ct);
 
-    private Task<WebApplication> StartCandidateAsync<TService>()
-        where TService : class, ILeaderElectedService =>
-        StartAsync(MapHealthChecks, builder => builder.Services.AddLeaderElectedService<TService>("outbox").AddHealthChecks().AddLeadership("outbox"));
+    private Task<WebApplication> StartCandidateAsync(bool isFenced = true) => StartAsync(MapHealthChecks, builder => builder.Services
+        .AddLeaderElectedService<Outbox>("outbox", options => options.IsFenced = isFenced)
+        .AddHealthChecks()
+        .AddLeadership("outbox"));
 
-    private async Task<PausedWrite> ReplaceLeaderAsync<TService>()
-        where TService : class, ILeaderElectedService
+    private async Task<PausedWrite> ReplaceLeaderAsync(bool isFenced)
     {
         var save = Writes.PauseNext();
-        await StartCandidateAsync<TService>();
+        await StartCandidateAsync(isFenced);
         await save.WaitUntilReachedAsync();
-        await StartCandidateAsync<TService>();
+        await StartCandidateAsync(isFenced);
         await RevokeAsync("outbox");
         await WaitForBalanceAsync(10);
         return save;
@@ -88,24 +88,11 @@ public sealed class LeaderTests(RedisServerFixture redis) : RecipeTest(redis)
         {
             while (!cancellationToken.IsCancellationRequested)
             {
-                await leadership.RunWithFenceAsync(async () =>
-                {
-                    await using var scope = scopes.CreateAsyncScope();   // A new context has no outdated entities.
+                await using (var scope = scopes.CreateAsyncScope())   // A new context has no outdated entities.
                     await ProcessPendingAsync(scope.ServiceProvider.GetRequiredService<ShopDb>(), cancellationToken);
-                });
                 await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
             }
         }
     }
     #endregion
-
-    private sealed class UnfencedOutbox(IDbContextFactory<ShopDb> contexts) : ILeaderElectedService
-    {
-        public async Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken)
-        {
-            await using var db = await contexts.CreateDbContextAsync(cancellationToken);
-            await ProcessPendingAsync(db, cancellationToken);
-            await Task.Delay(Timeout.Infinite, cancellationToken);
-        }
-    }
 }
