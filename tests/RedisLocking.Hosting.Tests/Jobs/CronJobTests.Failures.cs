@@ -9,7 +9,7 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Failing_job_is_retried_after_the_delay_and_then_abandoned_until_its_next_occurrence()
     {
-        await using var server = await StartAsync((run, _) => throw new IOException(Record(run)));
+        await using var server = await CronServer.StartAsync(_locks, _time, "1,5 * * * *", (run, _) => throw new IOException(Record(run)));
         await _time.UntilArmedAsync();
 
         _time.Advance(TimeUntilFirstMinute);
@@ -19,12 +19,35 @@ public sealed partial class CronJobTests
             await _time.UntilArmedAsync();
             _locks.Held.ShouldBe(["report"]);
             _runs.Count.ShouldBe(attempt);
-            _time.Advance(TimeSpan.FromSeconds(10)); // The default RetryDelay.
+            _time.Advance(TimeSpan.FromSeconds(30)); // The default RetryDelay.
         }
 
-        await WaitUntilNextDueAsync(2, server);
+        await WaitUntilNextDueAsync(5, server);
         _runs.ShouldBe(["00:01 #1", "00:01 #2", "00:01 #3"]);
         server.Log.Count("Job 'report' is abandoned for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Default_attempts_outlast_a_lock_that_a_crashed_process_holds()
+    {
+        Task Work(JobRun run, CancellationToken cancellationToken) =>
+            _locks.Mutex("account").RunAsync(TimeSpan.Zero, (_, _) => Succeed(run, cancellationToken), cancellationToken);
+        await using var server = await CronServer.StartAsync(_locks, _time, "1,5 * * * *", Work);
+        await _time.UntilArmedAsync();
+
+        // A detached lease isn't renewed, like the lease of a crashed process. This one expires just after the second attempt.
+        var crashed = await _locks.Mutex("account").AcquireAsync(TimeSpan.Zero);
+        await crashed.DetachAsync(TimeUntilFirstMinute + LeaseOptions.DefaultTtl + TimeSpan.FromSeconds(1));
+        _time.Advance(TimeUntilFirstMinute);
+        for (var attempt = 1; attempt <= 2; attempt++)
+        {
+            await Eventually.BecomesTrueAsync(() => server.Log.Count($"in attempt {attempt} of 3") == 1, "the failure is logged");
+            await _time.UntilArmedAsync(2);
+            _time.Advance(new CronJobOptions().RetryDelay);
+        }
+
+        await WaitUntilNextDueAsync(5, server);
+        _runs.ShouldBe(["00:01 #3"]);
     }
 
     [Fact]
