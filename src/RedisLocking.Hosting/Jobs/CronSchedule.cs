@@ -9,40 +9,33 @@ internal sealed class CronSchedule
     private const string FormatAdvice =
         "Write five fields (minute hour day month weekday) such as '0 2 * * *', six with the seconds first, or a name such as '@daily'.";
 
-    private const string AwsAdvice = "If the expression is from AWS, remove cron( ) and the last field, which is the year.";
-
-    private readonly string[] _fields;
     private readonly CronExpression _expression;
     private readonly TimeZoneInfo _zone;
     private readonly bool _isInterval;
 
     private CronSchedule(string expression, string zone)
     {
-        _fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries); // A null separator matches any white space.
-        _expression = ParseExpression(expression, _fields);
+        var fields = SplitFields(expression);
+        _expression = ParseExpression(expression, fields);
         _zone = FindZone(zone);
-        _isInterval = IsInterval(_fields);
+        _isInterval = IsInterval(fields);
 
         // If the text is too long for the job record, use the normalized form that Cronos produces.
-        var originalText = $"{string.Join(' ', _fields)} ({zone.Trim()})";
+        var originalText = $"{string.Join(' ', fields)} ({zone.Trim()})";
         Text = originalText.Length <= JobScheduler.MaxLength ? originalText : $"{_expression} ({zone.Trim()})";
     }
 
     /// <summary>Gets the expression and the time zone, in the form in which the job record stores them.</summary>
     public string Text { get; }
 
-    /// <summary>
-    /// Gets the weekday field if the expression appears to be in the Quartz format and the field contains a number, or else null. In Quartz,
-    /// 1 is Sunday, but in cron, it's Monday.
-    /// </summary>
-    public string? QuartzNumberedWeekday => _fields is [_, _, _, "?", _, var weekday] && HasNumberedDay(weekday) ? weekday : null;
-
-    /// <summary>Gets the equivalent five-field expression if this one is in the AWS format, or null if it isn't.</summary>
-    public string? AwsEquivalent => IsAwsFormat(_fields) ? string.Join(' ', _fields[..5]).Replace('?', '*') : null;
-
     /// <summary>Parses a cron expression and the name of a time zone.</summary>
     /// <exception cref="FormatException">The expression or the time zone is invalid. The message includes the reason and the allowed format.</exception>
-    public static CronSchedule Parse(string? expression, string? timeZone) => new(expression ?? "", timeZone ?? "");
+    public static CronSchedule Parse(string? expression, string? timeZone)
+    {
+        expression ??= "";
+        ForeignExpressions.ThrowIfMisread(SplitFields(expression));
+        return new CronSchedule(expression, timeZone ?? "");
+    }
 
     /// <summary>
     /// Parses a <see cref="Text"/> value, such as <c>0 2 * * * (Europe/Berlin)</c>. Returns null if it has a different format, or a time zone that this
@@ -149,6 +142,9 @@ internal sealed class CronSchedule
         };
     }
 
+    // A null separator matches any white space.
+    private static string[] SplitFields(string expression) => expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+
     private static CronExpression ParseExpression(string text, string[] fields)
     {
         var isName = fields is [['@', ..]]; // For example, "@daily".
@@ -167,14 +163,9 @@ internal sealed class CronSchedule
             var reason = error is MissingSeedException
                 ? "H is not supported"
                 : error.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');
-            var advice = IsAwsFormat(fields) ? $"{FormatAdvice} {AwsAdvice}" : FormatAdvice;
-            throw new FormatException($"The cron expression '{text}' is invalid ({reason}). {advice}", error);
+            throw new FormatException($"The cron expression '{text}' is invalid ({reason}). {FormatAdvice}", error);
         }
     }
-
-    // The AWS format has six fields with the year last, and requires '?' in either the day field (the third) or the weekday field (the fifth). In this
-    // library's six-field format, those are the hour and the month.
-    private static bool IsAwsFormat(string[] fields) => fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _];
 
     // An expression is an interval if it's @hourly, @every_minute or @every_second, or if one of its time fields, which precede the three date
     // fields, has a wildcard, a range or a step.
@@ -185,12 +176,6 @@ internal sealed class CronSchedule
 
         return fields[..^3].Any(static field => field.AsSpan().ContainsAny("*?-/"));
     }
-
-    // In items such as "MON#2" and "*/2", the number after '#' or '/' is an ordinal or a step, so only the text before it is checked.
-    private static bool HasNumberedDay(string weekdayField) =>
-        weekdayField.Split(',')
-            .Select(static item => item.Split('#', '/')[0])
-            .Any(static days => days.Any(char.IsDigit));
 
     // The machine that recorded a schedule might support Windows IDs although this one doesn't.
     private static string GetLocalZoneId(string recordedId) =>

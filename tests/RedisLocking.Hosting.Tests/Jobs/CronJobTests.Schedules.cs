@@ -152,48 +152,6 @@ public sealed partial class CronJobTests
         await Eventually.BecomesTrueAsync(() => (odd.Log.Count(TwoSchedulesWarning), even.Log.Count(TwoSchedulesWarning)) == (1, 1), "both servers warn");
     }
 
-    [Theory]
-    [InlineData("0 0 8 ? * 2", 1)]
-    [InlineData("0 0 8 ? * 2-6", 1)]
-    [InlineData("0 0 8 ? * MON#2", 0)]
-    [InlineData("0 0 8 * * 2", 0)]
-    [InlineData("0 0 8 2 * ?", 0)]
-    public async Task Warning_is_logged_for_a_numbered_weekday_in_the_Quartz_format(string cron, int warnings)
-    {
-        await using var server = await CronServer.StartAsync(_locks, _time, cron, Succeed);
-
-        server.Log.Count("Here 1 is Monday, but in Quartz it is Sunday").ShouldBe(warnings);
-    }
-
-    [Theory]
-    [InlineData("0 2 * * ? *", "0 2 * * *")]
-    [InlineData("0/15 * * * ? *", "0/15 * * * *")]
-    [InlineData("0 8 1 * ? *", "0 8 1 * *")]
-    [InlineData("0 8 ? * 2 *", "0 8 * * 2")]
-    [InlineData("0 0 2 * * ?", null)]
-    [InlineData("0 0 2 ? * MON", null)]
-    [InlineData("0 2 ? * *", null)]
-    [InlineData("*/15 * * * * *", null)]
-    public async Task Cron_expression_in_the_AWS_format_logs_a_warning_with_its_equivalent(string cron, string? equivalent)
-    {
-        await using var server = await CronServer.StartAsync(_locks, _time, cron, Succeed);
-
-        var expectedWarnings = equivalent is null ? 0 : 1;
-        server.Log.Count("AWS format").ShouldBe(expectedWarnings);
-        server.Log.Count($"Write '{equivalent}' instead").ShouldBe(expectedWarnings);
-    }
-
-    [Theory]
-    [InlineData("0 8 ? * MON *")]
-    [InlineData("cron(0 2 * * ? *)")]
-    [InlineData("0 2 * * ? 2030")]
-    public async Task Error_for_an_invalid_cron_expression_mentions_the_AWS_format(string cron)
-    {
-        var error = await Should.ThrowAsync<ArgumentException>(() => CronServer.StartAsync(_locks, _time, cron, Succeed));
-
-        error.Message.ShouldContain("If the expression is from AWS");
-    }
-
     private Task<CronServer> StartWithRunAllAsync(string cron, string zone) =>
         CronServer.StartAsync(_locks, _time, cron, Succeed, options =>
         {

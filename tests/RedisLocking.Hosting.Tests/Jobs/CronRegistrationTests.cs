@@ -28,6 +28,42 @@ public sealed class CronRegistrationTests
         exception.Message.ShouldContain(reason);
     }
 
+    [Theory]
+    [InlineData("0 0 8 ? * 2", "0 0 8 ? * MON")]
+    [InlineData("0 0 8 ? * 2-6", "0 0 8 ? * MON-FRI")]
+    [InlineData("0 0 8 ? * 1,7", "0 0 8 ? * SUN,SAT")]
+    [InlineData("0 0 8 ? * 6#3", "0 0 8 ? * FRI#3")]
+    [InlineData("0 0 8 ? * 6L", "0 0 8 ? * FRIL")]
+    [InlineData("0 2 * * ? *", "0 2 * * *")]
+    [InlineData("0/15 * * * ? *", "0/15 * * * *")]
+    [InlineData("0 8 1 * ? *", "0 8 1 * *")]
+    [InlineData("0 8 ? * 2 *", "0 8 * * MON")]
+    [InlineData("0 8 ? * MON *", "0 8 * * MON")]
+    [InlineData("cron(0 2 * * ? *)", "0 2 * * *")]
+    [InlineData("0 2 * * ? 2030", "0 2 * * *")]
+    public void AddCronJob_throws_for_a_Quartz_or_EventBridge_expression_and_shows_an_accepted_equivalent(string cron, string equivalent)
+    {
+        var exception = Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", cron));
+
+        exception.Message.ShouldContain($"write '{equivalent}'", Case.Insensitive);
+        CronSchedule.Parse(equivalent, "UTC").Text.ShouldBe($"{equivalent} (UTC)");
+    }
+
+    [Theory]
+    [InlineData("0 0 8 ? * MON#2")]
+    [InlineData("0 0 8 ? * 1-7")]
+    [InlineData("0 0 8 ? * */2")]
+    [InlineData("0 0 8 ? * 0,6")]
+    [InlineData("0 0 8 * * 2")]
+    [InlineData("0 0 8 2 * ?")]
+    [InlineData("0 2 ? * *")]
+    [InlineData("*/15 * * * * *")]
+    public void Expression_with_only_one_meaning_is_accepted(string cron) => CronSchedule.Parse(cron, "UTC").Text.ShouldBe($"{cron} (UTC)");
+
+    [Fact]
+    public void Recorded_schedule_is_read_even_if_AddCronJob_rejects_its_expression() =>
+        CronSchedule.Parse("0 0 8 * * TUE", "UTC").IsSameAs("0 0 8 ? * 2 (UTC)").ShouldBeTrue();
+
     [Fact]
     public void AddCronJob_throws_for_an_invalid_option()
     {
