@@ -6,10 +6,10 @@ namespace RedisLocking.Jobs;
 /// </remarks>
 public interface ICronJob
 {
-    /// <summary>Runs one occurrence. If the method returns, the occurrence is complete. If it throws, the occurrence is retried.</summary>
+    /// <summary>Runs one occurrence. If the method returns before it's canceled, the occurrence is complete. Otherwise, it's retried.</summary>
     /// <param name="run">The occurrence, and the fencing token to send with writes.</param>
     /// <param name="cancellationToken">
-    /// A cancellation token that is canceled when the lease is lost or the application stops. If the job stops early, it must throw.
+    /// A cancellation token that is canceled when the lease is lost, or shortly before the host's shutdown timeout elapses.
     /// </param>
     Task RunAsync(JobRun run, CancellationToken cancellationToken);
 }

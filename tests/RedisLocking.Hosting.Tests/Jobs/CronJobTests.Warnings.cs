@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting;
 using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
@@ -20,22 +21,6 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task Run_that_ignores_its_cancellation_and_then_returns_logs_two_warnings()
-    {
-        var workMayComplete = new TaskCompletionSource();
-        await using var server = await StartRunAsync(EachMinute, (_, _) => workMayComplete.Task);
-
-        server.RequestStop();
-        await _time.UntilArmedAsync(2);
-        _time.Advance(TimeSpan.FromSeconds(5));
-        workMayComplete.SetResult();
-        await server.StopAsync();
-
-        server.Log.Count("is still running 00:00:05 after its cancellation").ShouldBe(1);
-        server.Log.Count("has returned after its cancellation, so it is recorded as complete").ShouldBe(1);
-    }
-
-    [Fact]
     public async Task Interrupted_run_that_starts_late_under_Skip_logs_a_warning()
     {
         // A failed run leaves the 00:00 occurrence incomplete, and the next instance starts at 00:10.
@@ -49,10 +34,10 @@ public sealed partial class CronJobTests
     }
 
     /// <summary>Returns an instance whose run for 00:01 has started.</summary>
-    private async Task<CronServer> StartRunAsync(string cron, Func<JobRun, CancellationToken, Task> work)
+    private async Task<CronServer> StartRunAsync(string cron, Func<JobRun, CancellationToken, Task> work, Action<HostApplicationBuilder>? build = null)
     {
         var server = await CronServer.StartAsync(
-            _locks, _time, cron, (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), work(run, cancellationToken)));
+            _locks, _time, cron, (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), work(run, cancellationToken)), build: build);
         await _time.UntilArmedAsync();
         _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");

@@ -55,11 +55,21 @@ internal sealed class CronServer : IAsyncDisposable
 
     public void RequestStop() => _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
-    public Task StopAsync() => _host.StopAsync();
+    /// <summary>Stops the host, and lets a run continue until the shutdown deadline.</summary>
+    public Task StopGracefullyAsync() => _host.StopAsync();
+
+    /// <summary>Stops the host as if its shutdown timeout had elapsed, so that a run is canceled although the clock is frozen.</summary>
+    public async Task StopAsync()
+    {
+        await _host.StopAsync(new CancellationToken(canceled: true));
+        var job = _host.Services.GetServices<IHostedService>().OfType<CronJobHost>().Single();
+        await job.ExecuteTask!.WaitAsync(TestTimeouts.ServerCall).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        job.ExecuteTask.IsCompleted.ShouldBeTrue();
+    }
 
     public async ValueTask DisposeAsync()
     {
-        await _host.StopAsync();
+        await StopAsync();
         _host.Dispose();
     }
 
