@@ -18,6 +18,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _slowStartupTimer;
+    private Task<string?> _storeError = Task.FromResult<string?>(null);
 
     protected TimeProvider Time => time;
 
@@ -30,6 +31,9 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
             return;
 
         await CheckAsync().ConfigureAwait(false);
+
+        // This is awaited only after all services have started, so that an unavailable store delays startup once, and not once for each job.
+        _storeError = FindStoreErrorAsync(cancellationToken);
         if (application is not null && waitsForStart)
         {
             _slowStartupTimer = time.CreateTimer(_ => LogSlowStartup(SlowStartupThreshold), state: null, SlowStartupThreshold, Timeout.InfiniteTimeSpan);
@@ -43,7 +47,11 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        if (await _storeError.ConfigureAwait(false) is { } error)
+            throw new InvalidOperationException(error);
+    }
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -60,6 +68,9 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     /// <summary>Validates the configuration, and throws if the application must fail to start.</summary>
     protected abstract Task CheckAsync();
+
+    /// <summary>Returns an error message if the application must fail to start because of what the store contains, or else null.</summary>
+    protected virtual Task<string?> FindStoreErrorAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
 
     protected abstract Task RunAsync(CancellationToken stoppingToken);
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
@@ -23,19 +24,103 @@ public sealed partial class CronJobTests
         server.Log.Count(TwoApplicationsWarning).ShouldBe(expectedRun is null ? 1 : 0);
     }
 
-    [Theory]
-    [InlineData("Billing", "Production")]
-    [InlineData("Shop", "Staging")]
-    public async Task Two_applications_with_the_same_job_name_each_log_one_warning_per_hour(string application, string environment)
+    [Fact]
+    public async Task Two_applications_with_one_job_class_run_each_occurrence_once_and_log_one_warning_per_hour()
     {
+        await using var api = await StartAsAsync("Api", EachMinute);
+        await WaitUntilNextDueAsync(1, api);
+        await using var worker = await StartAsAsync("Worker", EachMinute);
+
+        await AdvanceAsync(3, api, worker);
+
+        _runs.ShouldBe(["00:01 #1", "00:02 #1", "00:03 #1"]);
+        api.Log.Count("Job 'report' of 'Api' (Production) is also scheduled by 'Worker' (Production)").ShouldBe(1);
+        worker.Log.Count(TwoApplicationsWarning).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Startup_fails_while_another_environment_hosts_the_job()
+    {
+        await using var production = await StartAsAsync("Shop", EachMinute);
+        await WaitUntilNextDueAsync(1, production);
+
+        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, "Staging"));
+
+        error.Message.ShouldStartWith("Job 'report' of 'Shop' (Staging) cannot run, because 'Shop' (Production) hosts a job with that name");
+        error.Message.ShouldContain("KeyPrefix");
+        await AdvanceAsync(1, production);
+        _runs.ShouldBe(["00:01 #1"]);
+    }
+
+    [Fact]
+    public async Task Startup_fails_while_another_application_hosts_a_different_job_unless_Application_refers_to_it()
+    {
+        await ReserveAsync("Billing");
+
+        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
+        error.Message.ShouldContain("(Billing.Cleanup, Billing)");
+        error.Message.ShouldContain("NamePrefix");
+        error.Message.ShouldContain("set JobSchedulerOptions.Application to 'Billing'");
+
+        await using var renamed = await StartAsAsync("Shop", EachMinute, configureScheduler: options => options.Application = "Billing");
+        await AdvanceAsync(1, renamed);
+        _runs.ShouldBe(["00:01 #1"]);
+    }
+
+    [Fact]
+    public async Task Application_can_rename_its_job_class()
+    {
+        await ReserveAsync("Shop");
+
         await using var shop = await StartAsAsync("Shop", EachMinute);
-        await WaitUntilNextDueAsync(1, shop);
-        await using var other = await StartAsAsync(application, EachMinute, environment);
 
-        await AdvanceAsync(3, shop, other);
+        await AdvanceAsync(1, shop);
+        _runs.ShouldBe(["00:01 #1"]);
+    }
 
-        shop.Log.Count($"Job 'report' of 'Shop' (Production) is also scheduled by '{application}' ({environment})").ShouldBe(1);
-        other.Log.Count(TwoApplicationsWarning).ShouldBe(1);
+    [Fact]
+    public async Task Another_environment_continues_the_record_after_the_owner_has_stopped()
+    {
+        await using (var development = await StartAsAsync("Shop", EachMinute, "Development"))
+            await AdvanceAsync(1, development);
+
+        await using var production = await StartAsAsync("Shop", EachMinute);
+
+        await WaitUntilNextDueAsync(2, production);
+        _runs.ShouldBe(["00:01 #1"]);
+        production.Log.Count(TwoApplicationsWarning).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Reservation_of_a_crashed_application_expires_when_its_job_is_overdue()
+    {
+        // The reserved job is due at 00:01, and is overdue from 00:06.
+        await ReserveAsync("Billing");
+        _time.Advance(5 * Minute);
+        await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
+        _time.Advance(Minute);
+
+        await using var shop = await StartAsAsync("Shop", EachMinute);
+
+        await WaitUntilNextDueAsync(7, shop);
+        (await _locks.Job("report").GetStatusAsync()).Scheduler!.Application.ShouldBe("Shop");
+    }
+
+    [Fact]
+    public async Task Instance_that_starts_during_an_outage_logs_an_error_and_leaves_the_other_job_unchanged()
+    {
+        await ReserveAsync("Billing");
+        var outage = _locks.Fail("report");
+        await using var shop = await StartAsAsync("Shop", EachMinute);
+        await _time.UntilArmedAsync();
+
+        outage.Dispose();
+        _time.Advance(Minute);
+        await Eventually.BecomesTrueAsync(() => shop.Log.Count("its name belongs to a different job") == 1, "the error is logged");
+        await shop.StopAsync();
+
+        _runs.ShouldBeEmpty();
+        (await _locks.Job("report").GetStatusAsync()).Scheduler!.JobType.ShouldBe("Billing.Cleanup, Billing");
     }
 
     [Fact]
@@ -72,6 +157,13 @@ public sealed partial class CronJobTests
 
         async Task<string> GetStartupErrorAsync(Action<JobSchedulerOptions> configureScheduler) =>
             (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, configureScheduler: configureScheduler))).Message;
+    }
+
+    /// <summary>Writes the record of an application that is hosting another job class under the same name.</summary>
+    private async Task ReserveAsync(string application)
+    {
+        var scheduler = new JobScheduler(application) { Environment = "Production", Schedule = $"{EachMinute} (UTC)", JobType = "Billing.Cleanup, Billing" };
+        await _locks.Job("report", new() { Scheduler = scheduler }).RecordSchedulerAsync(_time.GetUtcNow());
     }
 
     private Task<CronServer> StartAsAsync(

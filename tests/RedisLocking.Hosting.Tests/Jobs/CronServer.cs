@@ -31,8 +31,16 @@ internal sealed class CronServer : IAsyncDisposable
         builder.Services.AddCronJob<Report>("report", cron, configure);
         build?.Invoke(builder);
         var host = builder.Build();
-        await host.StartAsync();
-        return new CronServer(host);
+        try
+        {
+            await host.StartAsync();
+            return new CronServer(host);
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Returns the metrics of this host, each formatted as "meter name unit tags value".</summary>

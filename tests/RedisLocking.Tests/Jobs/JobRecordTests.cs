@@ -6,7 +6,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Jobs;
 
 /// <summary>
-/// Tests job records that are shared between applications, and with older processes. Version 0.3.0 writes format 1, and 0.4.0 to 0.7.0 write format 2.
+/// Tests job records that are shared between applications, and with older processes. Version 0.3.0 writes format 1, 0.4.0 to 0.7.0 write
+/// format 2, and 0.8.0 to 0.13.0 write format 3.
 /// </summary>
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
@@ -39,7 +40,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_3()
+    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_4()
     {
         await Server.CliAsync("HMSET", RecordKey, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
@@ -51,7 +52,30 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         (await Server.CliAsync("HMGET", RecordKey, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
-            ["3", "1704160800", "1", "1704160800", "1704000000123"]);
+            ["4", "1704160800", "1", "1704160800", "1704000000123"]);
+    }
+
+    [Theory]
+    [InlineData("2")]
+    [InlineData("3")]
+    public async Task Record_of_version_2_or_3_continues_after_a_cron_job_has_reserved_its_name(string version)
+    {
+        const string StoredScheduler = "Shop\nProduction\n0 2 * * * (UTC)";
+        var scheduler = Shop with { Environment = "Production", Schedule = "0 2 * * * (UTC)" };
+        await CompleteAsVersion1Async("1704074400");
+        await Server.CliAsync(
+            "HMSET", RecordKey, "version", version, "starter", StoredScheduler, "starts", "7", "scheduler", StoredScheduler, "scheduled", "1704000000000");
+        var before = await Job.GetStatusAsync().WithTestTimeout();
+        before.Scheduler.ShouldBe(scheduler);
+
+        var reserving = scheduler with { JobType = "Shop.Report, Shop" };
+        await _locks.Job("report", new() { Scheduler = reserving }).RecordSchedulerAsync(before.ScheduledSince!.Value).AsTask().WithTestTimeout();
+
+        var after = await Job.GetStatusAsync().WithTestTimeout();
+        after.ShouldBe(before with { Now = after.Now, Scheduler = reserving });
+        (await Server.CliAsync("HMGET", RecordKey, "version", "scheduler")).Texts.ShouldBe(["4", $"{StoredScheduler}\nShop.Report, Shop"]);
+        (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -71,12 +95,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
-        await Server.CliAsync("HMSET", RecordKey, "version", "4", "scheduler", "Shop\n\n\nmore");
+        await Server.CliAsync("HMSET", RecordKey, "version", "5", "scheduler", "Shop\n\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
-        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["4"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["5"]);
     }
 
     [Fact]
