@@ -21,7 +21,7 @@ public enum LockRejectionReason
     /// <summary>The <c>Idempotency-Key</c> of the request is missing or invalid.</summary>
     InvalidKey,
 
-    /// <summary>The same caller has already used the <c>Idempotency-Key</c> for a different request.</summary>
+    /// <summary>The <c>Idempotency-Key</c> was already used for a different request, or by another caller in the same scope.</summary>
     KeyReused,
 
     /// <summary>

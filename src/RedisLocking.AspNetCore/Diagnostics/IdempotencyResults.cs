@@ -12,7 +12,7 @@ internal static class IdempotencyResults
     /// <summary>Another request with the same key was still running.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>The key was already used for a request with different content.</summary>
+    /// <summary>The key was already used for a request with different content, or by another caller.</summary>
     public const string Reused = "reused";
 
     /// <summary>The request was already processed, but its response can't be replayed.</summary>

@@ -15,4 +15,7 @@ internal abstract record Verdict
 
     /// <summary>The key was already used for a request with different content.</summary>
     public sealed record Reused : Verdict;
+
+    /// <summary>The stored response belongs to a request with the same content, but with different <see cref="CallerTraits"/>.</summary>
+    public sealed record OtherCaller : Verdict;
 }

@@ -7,9 +7,12 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Identifies the caller of a request, so that idempotency keys are scoped to each caller.</summary>
 internal sealed class CallerResolver(IOptions<IdempotencyOptions> options)
 {
-    private const string Anonymous = "";
+    public const string Anonymous = "";
 
     private readonly Func<HttpContext, string>? _customResolver = options.Value.Caller;
+
+    /// <summary>Gets a value indicating whether the application identifies its callers, so that their <see cref="CallerTraits"/> aren't compared.</summary>
+    public bool IsCustom => _customResolver is not null;
 
     /// <summary>Returns the string that identifies the caller. By default, all anonymous callers have the same one.</summary>
     /// <exception cref="InvalidOperationException">The user is authenticated, but has neither an ID nor a name.</exception>
