@@ -3,13 +3,13 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Writes the responses of one request to the idempotency store, and retries during an outage for as long as the key's lease is valid. The request
+/// Writes the responses of one request to the idempotency store, and retries during an outage for as long as the request has its key. The request
 /// waits for <c>MaxOutage</c>. The attempts can then continue in the background, until twice that time has elapsed.
 /// </summary>
 /// <param name="store">The idempotency store.</param>
 /// <param name="retry">The retry policy, or null to make a single attempt.</param>
-/// <param name="leaseLost">Canceled when the lease on the request's idempotency key is lost.</param>
-internal sealed class ResponseWriter(IAnswerStore store, OutageRetry? retry, CancellationToken leaseLost)
+/// <param name="keyLost">Canceled when the request has lost its idempotency key.</param>
+internal sealed class ResponseWriter(IAnswerStore store, OutageRetry? retry, CancellationToken keyLost)
 {
     private volatile AnswerToKeep? _latestRecord;
     private long _startedAt;
@@ -22,17 +22,17 @@ internal sealed class ResponseWriter(IAnswerStore store, OutageRetry? retry, Can
 
         _latestRecord = record;
         _startedAt = retry.GetTimestamp();
-        return new ValueTask<bool>(retry.RunAsync(() => store.KeepAsync(record, CancellationToken.None).AsTask(), _startedAt, leaseLost));
+        return new ValueTask<bool>(retry.RunAsync(() => store.KeepAsync(record, CancellationToken.None).AsTask(), _startedAt, keyLost));
     }
 
     /// <summary>Continues the attempts after <see cref="WriteAsync"/> has failed. If the failure can't be retried, the task has that exception.</summary>
     public Task<bool> ContinueAsync(LockUnavailableException failure)
     {
         var longerRetry = retry?.WithDoubledTimeout();
-        if (longerRetry is null || !longerRetry.CanRetry(failure, _startedAt, leaseLost))
+        if (longerRetry is null || !longerRetry.CanRetry(failure, _startedAt, keyLost))
             return Task.FromException<bool>(failure);
 
-        return longerRetry.RunAsync(WriteLatestRecordAsync, _startedAt, leaseLost);
+        return longerRetry.RunAsync(WriteLatestRecordAsync, _startedAt, keyLost);
     }
 
     // The request can withdraw its response at any time by writing another record, which must then be the last one that the store receives.

@@ -7,15 +7,15 @@ namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
 /// Replaces <c>HttpContext.RequestAborted</c> while an idempotent endpoint runs, so that a client disconnect doesn't cancel the endpoint. The client is
-/// expected to retry, so the endpoint continues and its response is stored. The endpoint is still canceled if its lock is lost (another request can then
-/// run) or if the application aborts the request. After <see cref="CancelOnTimeout"/>, a timeout of outer middleware also cancels it. After
-/// <see cref="CancelOnDisconnect"/>, which is called for a streamed or oversized response that can't be replayed, so does a disconnect.
+/// expected to retry, so the endpoint continues and its response is stored. The endpoint is still canceled if it loses its key (see
+/// <see cref="TakeoverWatch"/>) or if the application aborts the request. After <see cref="CancelOnTimeout"/>, a timeout of outer middleware also cancels
+/// it. After <see cref="CancelOnDisconnect"/>, which is called for a streamed or oversized response that can't be replayed, so does a disconnect.
 /// </summary>
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {
     private readonly HttpContext _context;
     private readonly IHttpRequestLifetimeFeature _original;
-    private readonly CancellationToken _leaseLost;
+    private readonly CancellationToken _keyLost;
     private readonly CancellationTokenSource _stopSource = new(); // Never disposed, because another thread may be about to abort the request.
     private readonly CancellationTokenRegistration _onLoss;
     private CancellationTokenRegistration _onDisconnect;
@@ -23,13 +23,13 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     private bool _wasInnerTokenCanceled;
     private volatile bool _isAborted;
 
-    public RunLifetime(HttpContext context, CancellationToken leaseLost)
+    public RunLifetime(HttpContext context, CancellationToken keyLost)
     {
         _context = context;
         _original = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
-        _leaseLost = leaseLost;
+        _keyLost = keyLost;
         RequestAborted = _stopSource.Token;
-        _onLoss = StopOn(leaseLost);
+        _onLoss = StopOn(keyLost);
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
@@ -48,8 +48,8 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     /// <summary>Gets a value indicating whether the endpoint's cancellation token, or one that inner middleware substituted, was canceled.</summary>
     public bool WasCanceled => _wasInnerTokenCanceled || RequestAborted.IsCancellationRequested;
 
-    /// <summary>Gets a value indicating whether the request's lock was lost.</summary>
-    public bool IsLost => _leaseLost.IsCancellationRequested;
+    /// <summary>Gets a value indicating whether the request has lost its key.</summary>
+    public bool IsLost => _keyLost.IsCancellationRequested;
 
     /// <summary>Gets a value indicating whether the application aborted the request.</summary>
     public bool IsAborted => _isAborted;

@@ -21,7 +21,7 @@ internal enum ResponseStage : byte
     CommittedBeforeHandler,
 
     /// <summary>
-    /// The middleware neither sends nor stores the response, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.
+    /// The middleware neither sends nor stores the response, because the handler wasn't allowed to start or the fenced transaction failed.
     /// </summary>
     Suppressed,
 }
