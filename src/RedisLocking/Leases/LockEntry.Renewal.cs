@@ -37,11 +37,18 @@ internal sealed partial class LockEntry
         ScheduleNext(LocalDeadline);
         if (HasReachedMaxHold)
             return;
-        if (!TryBeginRenewal())
-            return;
+        SendRenewal(now);
+    }
 
-        _renewalTtl = GetRenewalTtl(now);
-        _owner.Renewals.Send(this);
+    /// <summary>
+    /// Checks with a renewal whether Redis still has the entry, even if the maximum hold time prevents an extension. Only the timing wheel's thread can
+    /// call this method.
+    /// </summary>
+    public void RenewNow()
+    {
+        var now = Host.Clock.Now;
+        if (!IsInvalidAt(now))
+            SendRenewal(now);
     }
 
     public override void OnReply(long reply)
@@ -85,6 +92,15 @@ internal sealed partial class LockEntry
 
     /// <summary>Extends the deadline after a call that was sent at <paramref name="sent"/> has reset the TTL in Redis.</summary>
     public void OnExtended(TimeSpan sent) => ExtendDeadline(LeaseClock.GetDeadline(sent, GetEffectiveTtl(sent, Ttl)));
+
+    private void SendRenewal(TimeSpan now)
+    {
+        if (!TryBeginRenewal())
+            return;
+
+        _renewalTtl = GetRenewalTtl(now);
+        _owner.Renewals.Send(this);
+    }
 
     private void OnRenewed(TimeSpan sent, TimeSpan ttl)
     {

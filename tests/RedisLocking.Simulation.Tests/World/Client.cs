@@ -19,6 +19,7 @@ internal sealed class Client
     private readonly bool _hasNativeDelete;
     private readonly IDatabase _database;
     private readonly ISubscriber _subscriber;
+    private EventHandler<ConnectionFailedEventArgs>? _onFailed;
     private EventHandler<ConnectionFailedEventArgs>? _onRestored;
 
     public Client(Connection connection, bool hasNativeDelete)
@@ -28,7 +29,7 @@ internal sealed class Client
         Multiplexer = Create<IConnectionMultiplexer>();
         _database = Create<IDatabase>();
         _subscriber = Create<ISubscriber>();
-        connection.OnReconnected = () => _onRestored?.Invoke(this, new(this, Address, ConnectionType.Interactive, ConnectionFailureType.None, null!, ""));
+        connection.OnReconnected = ReportReconnect;
     }
 
     public IConnectionMultiplexer Multiplexer { get; }
@@ -55,6 +56,13 @@ internal sealed class Client
         return proxy;
     }
 
+    // The provider renews its leases only if a failure has preceded the restored connection.
+    private void ReportReconnect()
+    {
+        _onFailed?.Invoke(this, new(this, Address, ConnectionType.Interactive, ConnectionFailureType.SocketClosed, null!, ""));
+        _onRestored?.Invoke(this, new(this, Address, ConnectionType.Interactive, ConnectionFailureType.None, null!, ""));
+    }
+
     private object? Invoke(string member, object?[] arguments) => (member, arguments) switch
     {
         ("GetDatabase", _) => _database,
@@ -65,6 +73,8 @@ internal sealed class Client
         ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) =>
             RunSynchronously(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
         ("UnsubscribeAsync", [RedisChannel channel, ..]) => RunSynchronously(() => _connection.Unsubscribe(channel!)),
+        ("add_ConnectionFailed", [EventHandler<ConnectionFailedEventArgs> handler]) => _onFailed = handler,
+        ("remove_ConnectionFailed", _) => _onFailed = null,
         ("add_ConnectionRestored", [EventHandler<ConnectionFailedEventArgs> handler]) => _onRestored = handler,
         ("remove_ConnectionRestored", _) => _onRestored = null,
         ("GetServers", _) => Array.Empty<IServer>(),
@@ -72,7 +82,7 @@ internal sealed class Client
         ("get_IsConnected", _) => true,
         ("get_Database", _) => 0,
         ("get_Configuration", _) => null,
-        ("add_ConnectionFailed" or "remove_ConnectionFailed" or "add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
+        ("add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
         _ => throw new NotSupportedException($"The simulated client does not support {member}."),
     };
 

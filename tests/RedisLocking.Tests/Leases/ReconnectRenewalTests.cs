@@ -1,0 +1,45 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>Verifies that a reconnect renews all leases. Their TTL is so long that no regular renewal is due during a test.</summary>
+[Tier.System]
+public sealed class ReconnectRenewalTests
+{
+    private static readonly TimeSpan LongTtl = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Holder_detects_the_loss_when_it_reconnects_to_a_server_without_its_data(bool isLimitedByMaxHold)
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var peer = await Peer.OpenAsync(server, configure: options => options.Ttl = LongTtl);
+        var leaseOptions = new LeaseOptions { MaxHold = isLimitedByMaxHold ? LongTtl / 2 : null };
+        await using var mutex = await peer.Locks.Mutex("import", leaseOptions).AcquireAsync(TimeSpan.Zero);
+        await using var permit = await peer.Locks.Semaphore("exports", 2, leaseOptions).AcquireAsync(TimeSpan.Zero);
+
+        await server.RestartAsync();
+
+        await Eventually.BecomesTrueAsync(() => mutex.Lost.IsCancellationRequested && permit.Lost.IsCancellationRequested, "both leases are lost");
+    }
+
+    [Fact]
+    public async Task Leases_remain_valid_after_a_reconnect_to_a_server_that_still_has_them()
+    {
+        const int leaseCount = 1000;
+        await using var server = await RedisServer.StartAsync();
+        await using var peer = await Peer.OpenAsync(server, configure: options => options.Ttl = LongTtl);
+        var acquisitions = Enumerable.Range(0, leaseCount).Select(number => peer.Locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask());
+        var leases = await Task.WhenAll(acquisitions);
+
+        await server.CliAsync("CLIENT", "KILL", "TYPE", "normal");
+
+        await Eventually.BecomesTrueAsync(() => CountRenewals() >= leaseCount, "all leases are renewed");
+        var wereHeld = await Task.WhenAll(leases.Select(lease => lease.ReleaseAsync().AsTask()));
+        wereHeld.ShouldAllBe(wasHeld => wasHeld);
+
+        double CountRenewals() => peer.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed");
+    }
+}
