@@ -70,6 +70,28 @@ public sealed class TruncatedResponseTests
             line => line.Id == LogEventIds.ResponseWithdrawn && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(409, 410)]
+    [InlineData(400, 410)]
+    [InlineData(499, 204)] // Kestrel reports this status after a disconnect.
+    public async Task Stored_success_is_withdrawn_when_outer_middleware_sets_a_client_error(int firstStatus, int retryStatus)
+    {
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.Use(async (context, next) =>
+            {
+                await next(context);
+                _runs++;
+                if (_runs == 1)
+                    context.Response.StatusCode = firstStatus;
+            });
+            app.MapPost("/", [Idempotent] () => Results.NoContent());
+        });
+
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(firstStatus);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(retryStatus);
+    }
+
     [Fact]
     public async Task Text_response_canceled_while_writing_returns_410()
     {

@@ -10,7 +10,7 @@ internal enum ClientResponse : byte
     EndpointResponse,
 
     /// <summary>
-    /// The endpoint's response. If outer middleware then causes a server error, for example because its commit fails, the stored response is withdrawn:
+    /// The endpoint's response. If outer middleware then causes an error, for example because its commit fails, the stored response is withdrawn:
     /// it's replaced by an unknown outcome, so a duplicate request receives 410.
     /// </summary>
     WithdrawableResponse,
