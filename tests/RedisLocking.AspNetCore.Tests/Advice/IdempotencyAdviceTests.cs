@@ -114,16 +114,6 @@ public sealed class IdempotencyAdviceTests
     }).ShouldReturnAsync(HttpStatusCode.InternalServerError);
 
     [Fact]
-    public Task EnableBuffering_preserves_a_form_that_is_read_before_routing() => new AdviceScenario("Request.EnableBuffering()", (app, isFixed) =>
-    {
-        ReadForm(app, buffers: isFixed).UseRouting();
-        app.MapPost(Route, () => "ran").RequireIdempotency();
-    })
-    {
-        SendsForm = true,
-    }.ShouldReplayAsync();
-
-    [Fact]
     public Task Registering_a_store_as_IAnswerStore_replays_its_responses() => new AdviceScenario("AddSingleton<IAnswerStore>", (app, _) => Map(app))
     {
         Services = (services, isFixed) => AddDatabase(services, storesResponses: isFixed),
@@ -148,14 +138,6 @@ public sealed class IdempotencyAdviceTests
     {
         context.User = new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "test"));
         return next(context);
-    });
-
-    private static IApplicationBuilder ReadForm(IApplicationBuilder app, bool buffers) => app.Use(async (context, next) =>
-    {
-        if (buffers)
-            context.Request.EnableBuffering();
-        await context.Request.ReadFormAsync();
-        await next(context);
     });
 
     [Locked("payments"), Fenced]

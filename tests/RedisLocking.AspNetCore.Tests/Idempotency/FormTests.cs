@@ -10,7 +10,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Tests idempotent form posts. The form is part of the request's digest, so the middleware must read it first.</summary>
+/// <summary>Tests idempotent form posts. The form is part of the request's digest, even if other middleware has read it first.</summary>
 [Tier.Unit]
 public sealed class FormTests
 {
@@ -59,8 +59,9 @@ public sealed class FormTests
     }
 
     [Fact]
-    public async Task Idempotent_endpoint_throws_if_middleware_replaces_the_buffered_body_and_reads_the_form()
+    public async Task Form_is_compared_if_middleware_replaces_the_buffered_body_and_reads_the_form()
     {
+        var runs = 0;
         await using var app = await TestApp.StartAsync(app =>
         {
             // Request decompression also replaces the body with a stream that can't be rewound.
@@ -69,38 +70,59 @@ public sealed class FormTests
                 context.Request.Body = PipeReader.Create(context.Request.Body).AsStream();
                 return ReadFormAsync(context, next);
             });
-            app.MapPost("/", () => "").RequireIdempotency();
+            app.MapPost("/", () => $"Run {++runs}").RequireIdempotency();
         });
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync(app, "ada")))
-            .Message.ShouldContain("Call app.UseIdempotency() before app.UseAntiforgery()");
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("Run 1");
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("Run 1");
+        (await SendAsync(app, "bob").GetStatusAsync()).ShouldBe(422);
     }
 
     [Theory]
-    [InlineData(false, HttpStatusCode.OK, 1)]
-    [InlineData(true, HttpStatusCode.UnprocessableEntity, 0)]
-    public async Task Warning_is_logged_once_if_a_form_is_read_before_routing_without_buffering(
-        bool enablesBuffering, HttpStatusCode statusForOtherForm, int expectedWarnings)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Form_that_is_read_before_routing_is_compared(bool enablesBuffering)
     {
-        await using var app = await TestApp.StartBareAsync(
-            app =>
+        var runs = 0;
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.Use((context, next) =>
             {
-                app.Use((context, next) =>
-                {
-                    if (enablesBuffering)
-                        context.Request.EnableBuffering();
-                    return ReadFormAsync(context, next);
-                });
-                app.UseRouting();
-                app.MapPost("/", ([FromForm] string name) => name).DisableAntiforgery().RequireIdempotency();
-            },
-            services => services.AddRedisLocksWithTestProvider());
+                if (enablesBuffering)
+                    context.Request.EnableBuffering();
+                return ReadFormAsync(context, next);
+            });
+            app.UseRouting();
+            app.MapPost("/", ([FromForm] string name) => $"{name} {++runs}").DisableAntiforgery().RequireIdempotency();
+        });
 
-        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada");
-        using var different = await SendAsync(app, "bob");
+        (await SendAsync(app, "ada").ReadTextAsync()).ShouldBe("ada 1");
+        (await SendAsync(app, "ada", token: "renewed").ReadTextAsync()).ShouldBe("ada 1");
+        (await SendAsync(app, "bob").GetStatusAsync()).ShouldBe(422);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
+    }
 
-        different.StatusCode.ShouldBe(statusForOtherForm);
-        app.Logs.FromLibrary(LogLevel.Warning).Count(entry => entry.Text.Contains("EnableBuffering", StringComparison.Ordinal)).ShouldBe(expectedWarnings);
+    [Fact]
+    public async Task Files_of_a_form_that_is_read_before_routing_are_compared_and_remain_readable()
+    {
+        var runs = 0;
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.Use(ReadFormAsync);
+            app.UseRouting();
+            app.MapPost("/", async (IFormFile file) =>
+            {
+                using var reader = new StreamReader(file.OpenReadStream());
+                return $"{await reader.ReadToEndAsync()} {++runs}";
+            }).DisableAntiforgery().RequireIdempotency();
+        });
+
+        (await UploadAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
+        (await UploadAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
+        (await UploadAsync("bob").GetStatusAsync()).ShouldBe(422);
+
+        Task<HttpResponseMessage> UploadAsync(string text) =>
+            app.Http.PostWithKeyAsync("", new MultipartFormDataContent { { new StringContent(text), "file", "name.txt" } });
     }
 
     private static async Task ReadFormAsync(HttpContext context, RequestDelegate next)

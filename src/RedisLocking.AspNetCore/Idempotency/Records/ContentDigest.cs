@@ -49,6 +49,22 @@ internal sealed class ContentDigest
         return [Version, .. hash.GetHashAndReset()];
     }
 
+    /// <summary>Computes the digest of a parsed form with a hash from <see cref="RecordKey.CreateDigest"/>, and resets that hash.</summary>
+    public static async ValueTask<byte[]> ComputeAsync(IFormCollection form, IncrementalHash hash, string antiforgeryField)
+    {
+        var digest = new ContentDigest(hash);
+        var pairs = form.SelectMany(static field => field.Value, static (field, value) => (field.Key, value ?? ""));
+        digest.AddPairs(FormFieldNameKind, pairs, excludedName: antiforgeryField);
+        foreach (var file in form.Files)
+        {
+            digest.Add(MultipartHeadersKind, $"{file.Name}\n{file.FileName}\n{file.ContentType}");
+            using var content = file.OpenReadStream();
+            await digest.AddAsync(FieldValueKind, content, (int)file.Length).ConfigureAwait(false);
+        }
+
+        return hash.GetHashAndReset();
+    }
+
     /// <summary>Returns the multipart boundary, or null if the body isn't multipart.</summary>
     public static string? FindBoundary(HttpRequest request)
     {
@@ -121,7 +137,11 @@ internal sealed class ContentDigest
         var pairs = new List<(string Name, string Value)>();
         foreach (var pair in new QueryStringEnumerable(text))
             pairs.Add((pair.DecodeName().ToString(), pair.DecodeValue().ToString()));
+        AddPairs(nameKind, pairs, excludedName);
+    }
 
+    private void AddPairs(char nameKind, IEnumerable<(string Name, string Value)> pairs, string? excludedName)
+    {
         var sortedPairs = pairs
             .Where(pair => pair.Name != excludedName)
             .OrderBy(static pair => pair.Name, StringComparer.OrdinalIgnoreCase);
