@@ -37,12 +37,15 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     }
 
     /// <summary>
-    /// Returns whether the request was rejected because of its headers, before the handler was called. Such a response is discarded if the policy
-    /// allows that, so that the client can retry with corrected headers. If the cause is uncertain, the result is false, because the handler must not run
-    /// twice. A rejection because of the path or the body can be stored, because a duplicate request would be rejected too.
+    /// Returns whether the request was rejected by an endpoint filter or because of its headers, although the start of the handler was reported. Such a
+    /// response is discarded if the policy allows that, so that the client can retry. If the cause is uncertain, the result is false, because the handler
+    /// must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be rejected too.
     /// </summary>
-    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response)
+    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, PendingResponse pending, StoredResponse response)
     {
+        // A filter that returns a success or a redirect might have done the work instead of the handler.
+        if (pending.WasHandlerSkipped)
+            return !response.IsSuccess;
         if (IsStartReportedByFramework(endpoint))
             return false;
 

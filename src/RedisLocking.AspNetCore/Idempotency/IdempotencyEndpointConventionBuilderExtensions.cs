@@ -1,5 +1,6 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.Core.Requests.SetUp;
 
@@ -38,6 +39,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(idempotent);
         builder.Add(endpoint => endpoint.Metadata.Add(idempotent));
+        builder.Add(MinimalApiFilter.AddTo);
         UnregisteredConvention.Guard(builder, UnenforcedAttributeUsage.Idempotent, IdempotentEndpoints.FindEffectiveAttribute);
         return builder;
     }

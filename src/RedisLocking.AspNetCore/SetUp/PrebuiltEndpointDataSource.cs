@@ -10,7 +10,7 @@ namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
 /// Builds the endpoints of minimal APIs and route groups at startup, so that the startup checks and routing can share them. It also adds
-/// <see cref="MinimalApiFilter"/>, which checks the bound arguments, to the locked endpoints that need it.
+/// <see cref="MinimalApiFilter"/>, which checks the bound arguments, to the locked and idempotent endpoints that need it.
 /// </summary>
 /// <remarks>ASP.NET Core doesn't cache these endpoints. Each read of the original source runs the application's conventions and filter factories.</remarks>
 internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
@@ -92,12 +92,16 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
     // therefore built as a group, whose null prefix leaves the route patterns unchanged.
     private IReadOnlyList<Endpoint> Build(HashSet<MethodInfo> extraHandlers)
     {
-        return _source.GetGroupedEndpoints(new RouteGroupContext { Prefix = null!, Conventions = [AddFilterIfLocked], ApplicationServices = _services });
+        return _source.GetGroupedEndpoints(new RouteGroupContext { Prefix = null!, Conventions = [AddFilterIfNeeded], ApplicationServices = _services });
 
-        void AddFilterIfLocked(EndpointBuilder endpoint)
+        void AddFilterIfNeeded(EndpointBuilder endpoint)
         {
             var handler = endpoint.Metadata.OfType<MethodInfo>().FirstOrDefault();
-            if (handler is not null && (handler.IsDefined(typeof(LockedAttribute)) || extraHandlers.Contains(handler)))
+            if (handler is null)
+                return;
+
+            var hasAttribute = handler.IsDefined(typeof(LockedAttribute)) || handler.IsDefined(typeof(IdempotentAttribute));
+            if (hasAttribute || extraHandlers.Contains(handler))
                 MinimalApiFilter.AddTo(endpoint);
         }
     }

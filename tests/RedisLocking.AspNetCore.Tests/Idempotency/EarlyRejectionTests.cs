@@ -68,7 +68,7 @@ public sealed class EarlyRejectionTests
     [InlineData("middleware", 403)]
     [InlineData("lock", 400)]
     [InlineData("binder", 400)]
-    [InlineData("filter", 403)]
+    [InlineData("filter", 303)]
     [InlineData("forms/tenant", 400)]
     public async Task Request_rejected_for_a_missing_header_runs_when_retried_with_the_header(string path, int status)
     {
@@ -87,7 +87,7 @@ public sealed class EarlyRejectionTests
                     if (HasTenant(call.HttpContext))
                         return await next(call);
                     call.HttpContext.DoNotKeepAnswer();
-                    return Results.StatusCode(403);
+                    return Results.StatusCode(303);
                 });
             },
             services: services => services.AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
@@ -133,6 +133,65 @@ public sealed class EarlyRejectionTests
 
         second.StatusCode.ShouldBe(first.StatusCode);
         second.IsReplay().ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData("attribute", false)]
+    [InlineData("group", false)]
+    [InlineData("locked/7", false)]
+    [InlineData("attribute", true)]
+    public async Task Request_rejected_by_an_endpoint_filter_runs_when_retried(string path, bool writesResponse)
+    {
+        var isSuspended = true;
+        await using var app = await IdempotentApp.StartAsync(app =>
+        {
+            app.MapPost("/attribute", [Idempotent] () => $"Run {++_runs}").AddEndpointFilter(CheckAccountAsync);
+            app.MapPost("/locked/{id}", [Idempotent, Locked("order:{id}")] (int id) => $"Run {++_runs}").AddEndpointFilter(CheckAccountAsync);
+            app.MapGroup("").AddEndpointFilter(CheckAccountAsync).RequireIdempotency().MapPost("/group", () => $"Run {++_runs}");
+        });
+
+        (await app.Http.PostAsync(path, ["a"]).GetStatusAsync()).ShouldBe(403);
+        isSuspended = false;
+
+        (await app.Http.PostAsync(path, ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync(path, ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+
+        async ValueTask<object?> CheckAccountAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+        {
+            if (!isSuspended)
+                return await next(call);
+
+            var rejection = Results.Text("The account is suspended.", statusCode: 403);
+            if (!writesResponse)
+                return rejection;
+
+            await rejection.ExecuteAsync(call.HttpContext);
+            return Results.Empty;
+        }
+    }
+
+    [Theory]
+    [InlineData("handler-rejects", 403)]
+    [InlineData("filter-rejects-after-handler", 403)]
+    [InlineData("filter-succeeds", 200)]
+    public async Task Response_of_a_filtered_endpoint_is_stored_if_the_work_might_have_been_done(string path, int status)
+    {
+        await using var app = await IdempotentApp.StartAsync(app =>
+        {
+            var group = app.MapGroup("").RequireIdempotency();
+            group.MapPost("/handler-rejects", () => Results.StatusCode(403)).AddEndpointFilter((call, next) => next(call));
+            group.MapPost("/filter-succeeds", () => "handler").AddEndpointFilter((_, _) => ValueTask.FromResult<object?>("filter"));
+            group.MapPost("/filter-rejects-after-handler", () => "charged").AddEndpointFilter(async (call, next) =>
+            {
+                await next(call);
+                return Results.StatusCode(403);
+            });
+        });
+        (await app.Http.PostAsync(path, ["a"]).GetStatusAsync()).ShouldBe(status);
+
+        using var retry = await app.Http.PostAsync(path, ["a"]);
+
+        retry.IsReplay().ShouldBeTrue();
     }
 
     [Fact]

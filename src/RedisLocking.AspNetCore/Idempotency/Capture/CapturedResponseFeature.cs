@@ -20,13 +20,20 @@ internal sealed class CapturedResponseFeature(IHttpResponseFeature inner, bool f
 
     public int StatusCode
     {
-        get => inner.StatusCode;
+        get
+        {
+            WasStatusRead = true;
+            return inner.StatusCode;
+        }
         set
         {
             ThrowIfFrozen(nameof(StatusCode));
             inner.StatusCode = value;
         }
     }
+
+    /// <summary>Gets or sets a value indicating whether <see cref="StatusCode"/> was read. See <see cref="SkippedHandlerDetector"/>.</summary>
+    public bool WasStatusRead { get; set; }
 
     public string? ReasonPhrase
     {
