@@ -20,6 +20,11 @@ public sealed class IdempotencyAdviceTests
         new AdviceScenario(advice, (app, isFixed) => Map(app, new() { Key = isFixed ? "{query:key}" : wrong })) { SendsKey = _ => false }.ShouldReplayAsync();
 
     [Fact]
+    public Task Key_from_a_value_that_clients_send_replays_the_response() => new AdviceScenario("Refer to single values that clients send", (app, isFixed) =>
+        app.MapPost(Route, (Charge charge) => "ran").RequireIdempotency(new IdempotentAttribute { Key = isFixed ? "{body:number}" : "{body:key}" }))
+        .ShouldReplayAsync();
+
+    [Fact]
     public Task Sending_the_header_replays_the_response() =>
         new AdviceScenario("Send the header", (app, _) => Map(app)) { SendsKey = isFixed => isFixed }.ShouldReplayAsync();
 
@@ -139,6 +144,11 @@ public sealed class IdempotencyAdviceTests
         context.User = new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "test"));
         return next(context);
     });
+
+    private sealed record Charge(int Number)
+    {
+        public string Key => $"charge-{Number}";
+    }
 
     [Locked("payments"), Fenced]
     private sealed record Pay;

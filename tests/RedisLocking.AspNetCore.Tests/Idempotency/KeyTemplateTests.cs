@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection;
@@ -81,6 +82,19 @@ public sealed class KeyTemplateTests
     public async Task Startup_fails_when_the_key_template_is_invalid(string key, string expectedError) =>
         (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(new IdempotentAttribute { Key = key }))).Message.ShouldContain(expectedError);
 
+    [Theory]
+    [InlineData("{body:computed}")]
+    [InlineData("{body:ignored}")]
+    [InlineData("{body:numbers}")]
+    [InlineData("{body:payments.id}")]
+    public async Task Startup_fails_when_the_key_has_no_value_before_model_binding(string key)
+    {
+        var error = await Should.ThrowAsync<InvalidOperationException>(
+            () => TestApp.StartAsync(app => app.MapPost("/", (Batch batch) => "ran").RequireIdempotency(new IdempotentAttribute { Key = key })));
+
+        error.Message.ShouldContain($"Its Key cannot use {key}");
+    }
+
     private static async Task<HttpResponseMessage> SendAsync(TestApp app, string id, int amount = 1)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "")
@@ -102,4 +116,12 @@ public sealed class KeyTemplateTests
         services => services.AddRedisLocksWithTestProvider().AddEndpointsApiExplorer());
 
     public sealed record Payment(string Id, int Amount);
+
+    public sealed record Batch(string Source, int[] Numbers, Payment[] Payments)
+    {
+        public string Computed => $"{Source}-{Numbers.Length}";
+
+        [JsonIgnore]
+        public string? Ignored { get; set; }
+    }
 }

@@ -301,4 +301,7 @@ internal sealed record HandlerValue(Binding? Binding, ValueLocation[] Locations,
 
     /// <summary>Gets a value indicating whether this is <see cref="Unreadable"/>.</summary>
     public bool IsUnreadable { get; private init; }
+
+    /// <summary>Gets a value indicating whether only the bound JSON model provides the value, because it's a list or a computed property.</summary>
+    public bool NeedsBoundValue { get; init; }
 }

@@ -156,14 +156,15 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
 
         // If the bound value has no text, only the raw request could provide it, which isn't possible for a list or a computed property.
         var hasText = binding is not null && !ValueText.IsTuple(type);
-        var needsBoundValue = input.IsList || (property is not null && !IsDeserialized(property));
-        if (!hasText && needsBoundValue && !isOtherSerializer)
+        var isComputed = property is not null && !IsDeserialized(property);
+        var needsBoundValue = (input.IsList || isComputed) && !isOtherSerializer;
+        if (!hasText && needsBoundValue)
             return HandlerValue.Unreadable;
 
         // If model binding uses another serializer, its result can be predicted only for plain strings, GUIDs, and numbers.
         var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
         BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
-        return new HandlerValue(isPredictable ? binding : null, Locations: [], bound);
+        return new HandlerValue(isPredictable ? binding : null, Locations: [], bound) { NeedsBoundValue = needsBoundValue };
     }
 
     // The converter of a property takes precedence over the converters in the options.
