@@ -44,6 +44,7 @@ public sealed class KeyTemplateTests
     [Theory]
     [InlineData("{header:x-requestid}")]
     [InlineData("{form:id}")]
+    [InlineData("{header:x-requestid}:{body:id}")]
     public async Task Every_request_runs_when_the_optional_key_is_absent(string key)
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
@@ -64,6 +65,17 @@ public sealed class KeyTemplateTests
         await RunAsync(app, "");
 
         app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task Request_with_only_some_parts_of_an_optional_key_returns_400()
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-tenant}:{body:id}" });
+
+        var response = await SendAsync(app, "a");
+
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldBe("The value of {header:x-tenant} is missing or empty.");
+        _runs.ShouldBe(0);
     }
 
     [Fact]
