@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Configuration;
 
-/// <summary>Provides the limits and shutdown options in the <c>Service</c> section. They're validated at startup.</summary>
+/// <summary>Provides the limits and general options in the <c>Service</c> section. They're validated at startup.</summary>
 internal sealed class ServiceOptions
 {
     public const string Section = "Service";
@@ -29,4 +29,8 @@ internal sealed class ServiceOptions
     /// </summary>
     /// <value>From zero to 5 minutes. The default is zero. Use 10 s for a load balancer that checks every 5 s.</value>
     public TimeSpan DrainDelay { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether the service can start without Redis, and store locks and values in its own memory.</summary>
+    /// <value>The default is false. In Development, the service can always start without Redis. A connection string takes precedence.</value>
+    public bool AllowInMemory { get; set; }
 }

@@ -44,9 +44,8 @@ internal sealed class TestService : IAsyncDisposable
 
     public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? overrideServices = null)
     {
-        var app = LockService.Create(
-            ["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")],
-            overrideServices);
+        string[] allSettings = ["urls=http://127.0.0.1:0", "Logging:LogLevel:Default=None", "Service:AllowInMemory=true", .. settings];
+        var app = LockService.Create(["--environment", environment, .. allSettings.Select(setting => $"--{setting}")], overrideServices);
         await app.StartAsync().WithTestTimeout();
         return new TestService(app);
     }

@@ -20,7 +20,7 @@ public sealed class SecretTests
         var app = LockService.Create(
         [
             "--environment", "Production", "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Microsoft.AspNetCore.Routing=Information",
-            "--Service:ApiKeys:0:Name=one", $"--Service:ApiKeys:0:Hash={key.Hash}", "--Service:ApiKeys:0:Scopes:0=admin",
+            "--Service:ApiKeys:0:Name=one", $"--Service:ApiKeys:0:Hash={key.Hash}", "--Service:ApiKeys:0:Scopes:0=admin", "--Service:AllowInMemory=true",
         ]);
         await using (app)
         {

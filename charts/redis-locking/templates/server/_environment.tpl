@@ -35,6 +35,10 @@
 - name: Service__ApiKeysFile
   value: /etc/redis-locking/api-keys/keys.json
 {{- end }}
+{{- if eq .Values.store "memory" }}
+- name: Service__AllowInMemory
+  value: "true"
+{{- end }}
 {{- if .Values.metrics.enabled }}
 - name: Metrics__Port
   value: {{ .Values.metrics.port | int | quote }}
