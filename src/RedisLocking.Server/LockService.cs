@@ -275,8 +275,6 @@ internal static class LockService
             app.Logger.ApiKeyWarning(keyWarning);
         if (!app.Services.GetRequiredService<StoreKind>().IsRedis)
             LogInMemory(app);
-        else if (SimilarSettings.GetPrefixWarning(app.Configuration) is { } prefixWarning)
-            app.Logger.SuspiciousSetting(prefixWarning);
         if (app.Services.GetRequiredService<ApiKeyRing>().AllowsAnonymous)
             app.Logger.AnonymousAccessAllowed();
     }

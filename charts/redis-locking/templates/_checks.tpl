@@ -24,6 +24,12 @@
 {{- if and (eq .Values.store "memory") (or .Values.locks.replicaAcks .Values.locks.restartHoldOff) -}}
 {{- $wrong = append $wrong "locks.replicaAcks and locks.restartHoldOff require Redis, which store=memory does not use." -}}
 {{- end -}}
+{{- /* The check for moved locks compares only Redis__KeyPrefix, which takes precedence over this variable. */ -}}
+{{- range .Values.extraEnv -}}
+{{- if and (eq (lower .name) "redislocking__keyprefix") (not $.Values.locks.keyPrefix) -}}
+{{- $wrong = append $wrong (printf "extraEnv sets %s. Set locks.keyPrefix instead." .name) -}}
+{{- end -}}
+{{- end -}}
 {{- if and (eq .Values.store "memory") .Values.limits.valuesMemory -}}
 {{- $wrong = append $wrong "limits.valuesMemory requires Redis, which store=memory does not use." -}}
 {{- end -}}

@@ -12,7 +12,6 @@ namespace RedisLocking.Cli.Commands;
 internal sealed class ConnectionOptions
 {
     private const string DefaultRedis = "localhost:6379";
-    private const string ApplicationPrefixVariable = "RedisLocking__KeyPrefix";
     private const string RedisSetting = "--redis (or REDISLOCK_REDIS, or ConnectionStrings__Redis)";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
@@ -51,7 +50,8 @@ internal sealed class ConnectionOptions
 
     private readonly Option<string> _prefix = new("--prefix")
     {
-        Description = "The prefix of all keys in Redis. Locks with different prefixes are independent (REDISLOCK_PREFIX; default: locks)",
+        Description = "The prefix of all keys in Redis. Locks with different prefixes are independent "
+            + "(REDISLOCK_PREFIX, or RedisLocking__KeyPrefix; default: locks)",
         HelpName = "prefix",
         Recursive = true,
     };
@@ -90,12 +90,12 @@ internal sealed class ConnectionOptions
                 $"{parsed.CommandResult.Command.Name} is for a Redis server, not a lock service. Specify the service's Redis server with --redis.");
         }
 
-        var connectionString = redis ?? GetVariable("ConnectionStrings__Redis");
+        var connectionString = redis ?? GetApplicationSetting(ConnectionString.ConfigurationKey);
         return new RedisLockOptions
         {
             ConnectionString = ValidateConnectionString(connectionString ?? DefaultRedis),
             PasswordFile = GetPasswordPath(parsed),
-            KeyPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
+            KeyPrefix = GetPrefix(parsed),
             OperationDeadline = GetTimeout(parsed),
         };
     }
@@ -145,7 +145,7 @@ internal sealed class ConnectionOptions
     {
         if (ConnectionString.Parse(options.ConnectionString!).IsMalformed)
             yield return $"{RedisSetting} {ParsedConnectionString.MalformedPartWarning}";
-        if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX)", options.KeyPrefix) is { } prefixWarning)
+        if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix)", options.KeyPrefix) is { } prefixWarning)
             yield return prefixWarning;
 
         // A caller with an API key probably intends to use a lock service, whose locks might be on another Redis server or have another prefix.
@@ -155,15 +155,12 @@ internal sealed class ConnectionOptions
             yield return "--api-key (or REDISLOCK_API_KEY) is ignored because no lock service is specified, and redislock connects directly to Redis. "
                 + "To use a lock service, set --server or REDISLOCK_SERVER.";
         }
+    }
 
-        // .NET applications read environment variables case-insensitively, so check the uppercase spelling too.
-        var applicationPrefix = GetVariable(ApplicationPrefixVariable) ?? GetVariable(ApplicationPrefixVariable.ToUpperInvariant());
-        var usesDefaultPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") is null;
-        if (usesDefaultPrefix && applicationPrefix is not null && applicationPrefix != options.KeyPrefix)
-        {
-            yield return $"{ApplicationPrefixVariable} is '{applicationPrefix}', but redislock doesn't read that variable and uses the prefix "
-                + $"'{options.KeyPrefix}'. To share locks with the application, set --prefix or REDISLOCK_PREFIX to the same value.";
-        }
+    private string GetPrefix(ParseResult parsed)
+    {
+        var prefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? GetApplicationSetting(RedisLockSection.KeyPrefixKey);
+        return prefix is null ? new RedisLockOptions().KeyPrefix : SettingValue.TrimLineEnding(prefix);
     }
 
     private static string ValidateConnectionString(string connectionString)
@@ -211,6 +208,14 @@ internal sealed class ConnectionOptions
     }
 
     private static string? GetValue(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? GetVariable(variable);
+
+    /// <summary>Reads the variable for a configuration key as a .NET application does: in any case, and with <c>__</c> or a colon as the separator.</summary>
+    private static string? GetApplicationSetting(string key) => Environment.GetEnvironmentVariables().Keys
+        .Cast<string>()
+        .Where(name => name.Replace("__", ":", StringComparison.Ordinal).Equals(key, StringComparison.OrdinalIgnoreCase))
+        .Order(StringComparer.Ordinal)
+        .Select(GetVariable)
+        .LastOrDefault(value => value is not null);
 
     // An empty variable in a systemd unit or a manifest is treated as not set.
     private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

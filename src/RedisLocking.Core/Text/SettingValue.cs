@@ -22,6 +22,9 @@ internal static class SettingValue
         return isQuoted ? Trim(trimmed[1..^1]) : trimmed;
     }
 
+    /// <summary>Removes the carriage return that follows each value of an environment file that was saved on Windows.</summary>
+    public static string TrimLineEnding(string value) => value.TrimEnd('\r');
+
     /// <summary>Formats an invalid value for a message. The value is omitted if it might be a misplaced connection string.</summary>
     public static string FormatForMessage(string value) => MightBeConnectionString(value) ? "a value that might contain a password" : $"'{value}'";
 

@@ -1,13 +1,8 @@
-using RedisLocking.Configuration;
-
 namespace RedisLocking.Server.Settings;
 
 /// <summary>Finds settings that look as if they were meant for the service, but that it doesn't read.</summary>
 internal static class SimilarSettings
 {
-    private const string ApplicationPrefixKey = $"{RedisLockSection.DefaultName}:{nameof(RedisLockOptions.KeyPrefix)}";
-    private const string ServicePrefixKey = $"Redis:{nameof(RedisLockOptions.KeyPrefix)}";
-
     private static readonly string[] ServerWords = ["redis", "valkey"];
     private static readonly string[] AddressWords = ["connection", "url", "uri", "host", "address", "endpoint"];
 
@@ -17,22 +12,6 @@ internal static class SimilarSettings
         .Select(setting => setting.Key)
         .Where(IsSimilarToConnectionString)
         .Order(StringComparer.OrdinalIgnoreCase);
-
-    /// <summary>
-    /// Returns a warning if a custom key prefix is set under the configuration key that applications read, but the service's own key prefix isn't set.
-    /// Otherwise, returns null.
-    /// </summary>
-    public static string? GetPrefixWarning(IConfiguration configuration)
-    {
-        var defaultPrefix = new RedisLockOptions().KeyPrefix;
-        var applicationPrefix = configuration[ApplicationPrefixKey];
-        var hasCustomPrefix = !string.IsNullOrEmpty(applicationPrefix) && applicationPrefix != defaultPrefix;
-        if (!hasCustomPrefix || configuration[ServicePrefixKey] is not null)
-            return null;
-
-        return $"{ApplicationPrefixKey} is '{applicationPrefix}', but the service doesn't read that setting and uses the prefix '{defaultPrefix}'. "
-            + $"To share locks with the application, set {ServicePrefixKey} to the same value.";
-    }
 
     private static bool IsSimilarToConnectionString(string key)
     {

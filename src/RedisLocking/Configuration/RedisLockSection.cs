@@ -9,6 +9,9 @@ internal static class RedisLockSection
     /// <summary>The name of the section that <c>AddRedisLocks</c> reads.</summary>
     public const string DefaultName = "RedisLocking";
 
+    /// <summary>The configuration key of an application's key prefix, which the lock service and <c>redislock</c> also read.</summary>
+    public const string KeyPrefixKey = $"{DefaultName}:{nameof(RedisLockOptions.KeyPrefix)}";
+
     /// <summary>Gets the settings that the section can contain.</summary>
     public static IReadOnlyList<SettingDefinition> Definitions { get; } =
         [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(WithNestedSettings)];

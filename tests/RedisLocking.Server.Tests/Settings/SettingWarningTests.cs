@@ -57,7 +57,6 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
     [InlineData("Redis:Ttl=0:30", "Redis:Ttl is '0:30', which is read as 30 minutes")]
     [InlineData("Store:OperationDeadline=0:01", "Store:OperationDeadline is '0:01', which is read as 1 minute")]
     [InlineData("Store:KeyPrefix='values'", "KeyPrefix is <'values'>, including the quotes")]
-    [InlineData("RedisLocking:KeyPrefix=shop", "To share locks with the application, set Redis:KeyPrefix")]
     public async Task Suspicious_setting_logs_one_warning_and_is_not_an_error(string setting, string warning)
     {
         await using var app = Create(Connection, setting);
@@ -76,14 +75,6 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
             "Redis:ReplicaAcks=1", "Redis:RestartHoldOff=1m", "Store:MemoryLimit=75%");
 
         ResolveStores(app);
-
-        Warnings.ShouldBeEmpty();
-    }
-
-    [Fact]
-    public async Task Application_prefix_is_not_reported_if_the_service_has_an_explicit_prefix()
-    {
-        await using var app = Create(Connection, "RedisLocking:KeyPrefix=shop", "Redis:KeyPrefix=locks");
 
         Warnings.ShouldBeEmpty();
     }

@@ -20,6 +20,22 @@ public sealed class StoreSettingTests(RedisServerFixture redis)
         exception.Message.ShouldContain(expected);
     }
 
+    [Theory]
+    [InlineData("shop", "RedisLocking:KeyPrefix=shop")]
+    [InlineData("shop", "RedisLocking:KeyPrefix=shop\r", "Redis:KeyPrefix=")]
+    [InlineData("other", "RedisLocking:KeyPrefix=shop", "Redis:KeyPrefix=other")]
+    [InlineData("locks", "RedisLocking:KeyPrefix=")]
+    public async Task Application_prefix_is_used_unless_the_service_has_a_prefix(string expected, params string[] settings)
+    {
+        var name = Guid.NewGuid();
+        await using var service = await TestService.StartAsync(
+            [$"ConnectionStrings:Redis={redis.Server.ConnectionString}", .. TestService.LongDeadlines, .. settings]);
+
+        await service.Http.PostAsync($"/v1/locks/{name}");
+
+        (await redis.Server.CliAsync("EXISTS", $"{expected}:{{{name}}}")).Number.ShouldBe(1);
+    }
+
     [Fact]
     public async Task Service_uses_the_Redis_entry_in_ConnectionStrings()
     {

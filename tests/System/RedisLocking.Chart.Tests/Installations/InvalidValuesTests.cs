@@ -12,6 +12,7 @@ public sealed class InvalidValuesTests(ChartTools tools)
     {
         { "store: memory", "replicas=2 starts multiple instances that do not share locks. Set replicas=1, or store=embedded." },
         { "{ store: memory, replicas: 1, autoscaling: { enabled: true } }", "Set autoscaling.enabled=false, or store=embedded." },
+        { "extraEnv: [{ name: RedisLocking__KeyPrefix, value: shop }]", "Set locks.keyPrefix instead" },
         { "{ store: memory, replicas: 1, locks: { restartHoldOff: '00:01:00' } }", "require Redis, which store=memory does not use" },
         { "locks: { replicaAcks: 1 }", "the embedded Redis has none, so no lock could be acquired" },
         { "{ redis: { replication: { enabled: true } }, locks: { replicaAcks: 3 } }", "locks.replicaAcks is at most 2" },

@@ -59,22 +59,25 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
     }
 
     [Theory]
-    [InlineData(null, true)]
-    [InlineData("locks", false)]
-    public async Task Application_prefix_is_reported_unless_the_cli_has_an_explicit_prefix(string? prefix, bool isReported)
+    [InlineData("RedisLocking__KeyPrefix", "shop", null, "shop")]
+    [InlineData("REDISLOCKING__KEYPREFIX", "shop\r", null, "shop")]
+    [InlineData("RedisLocking__KeyPrefix", "", null, "locks")]
+    [InlineData("RedisLocking__KeyPrefix", "shop", "other", "other")]
+    public async Task Application_prefix_is_used_unless_the_cli_has_an_explicit_prefix(string variable, string value, string? prefix, string expected)
     {
+        var name = Guid.NewGuid().ToString();
         var environment = new Dictionary<string, string?>
         {
-            ["ConnectionStrings__Redis"] = redis.Server.ConnectionString,
-            ["RedisLocking__KeyPrefix"] = "shop",
+            ["CONNECTIONSTRINGS__REDIS"] = redis.Server.ConnectionString,
+            [variable] = value,
             ["REDISLOCK_PREFIX"] = prefix,
         };
-        await using var list = Redislock.StartWith(environment, "list");
+        await using var acquire = Redislock.StartWith(environment, "acquire", "--key", name, "--ttl", "10m");
 
-        var result = await list.WaitForExitAsync();
+        var result = await acquire.WaitForExitAsync();
 
         result.ExitCode.ShouldBe(0, result.Error);
-        result.Error.Contains("RedisLocking__KeyPrefix is 'shop'", StringComparison.Ordinal).ShouldBe(isReported);
+        (await redis.Server.CliAsync("EXISTS", $"{expected}:{{{name}}}")).Number.ShouldBe(1);
     }
 
     [Theory]
