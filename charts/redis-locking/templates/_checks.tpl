@@ -122,8 +122,7 @@
 {{- $wrong = append $wrong (printf "apiKeys.keys: two keys have the name %q (the generated one is \"admin\")." .name) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
-{{- /* Earlier charts read an empty list as "all names". A key that is installed with that right keeps it. */ -}}
-{{- if and (hasKey . "prefixes") (not .prefixes) (not (has .hash (include "redis-locking.apiKeys.unlimited" $ | fromJsonArray))) -}}
+{{- if and (hasKey . "prefixes") (not .prefixes) -}}
 {{- $wrong = append $wrong (printf "apiKeys.keys: the key %q has an empty list of prefixes, which would allow all names. To allow all names, omit prefixes. Otherwise, specify a prefix or remove the key." .name) -}}
 {{- end -}}
 {{- end -}}

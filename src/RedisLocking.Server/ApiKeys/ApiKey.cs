@@ -22,7 +22,6 @@ internal sealed class ApiKey
 
         _hash = hash;
         Name = options.Name!;
-        IsRestricted = options.Prefixes.Count > 0;
         Principal = CallerClaims.CreatePrincipal(options.Name!, options.Scopes, options.Prefixes);
 
         // If the key has lost no permission, its open requests continue, and a later reload must still be able to cancel them.
@@ -32,9 +31,6 @@ internal sealed class ApiKey
 
     /// <summary>Gets the name of the key.</summary>
     public string Name { get; }
-
-    /// <summary>Gets a value indicating whether the key is restricted to names with one of its prefixes.</summary>
-    public bool IsRestricted { get; }
 
     /// <summary>Gets the principal of a caller that uses this key.</summary>
     public ClaimsPrincipal Principal { get; }
@@ -79,8 +75,6 @@ internal sealed class ApiKey
 
     private static IEnumerable<string> FindWarnings(ApiKeyOptions key)
     {
-        if (key.HasEmptyPrefixList)
-            yield return $"API key '{key.Name}' may use all names, because its list of prefixes is empty. If this is intended, remove Prefixes.";
         foreach (var prefix in key.Prefixes)
         {
             if (prefix.EndsWith('*'))
@@ -102,6 +96,8 @@ internal sealed class ApiKey
 
     private static IEnumerable<string> FindErrors(ApiKeyOptions key)
     {
+        if (key.HasEmptyPrefixList)
+            yield return "Prefixes is an empty list. Specify a prefix or remove the key. To allow all names, omit Prefixes.";
         if (string.IsNullOrWhiteSpace(key.Name))
             yield return "Name is missing.";
         if (!TryReadHash(key.Hash, out _))

@@ -22,7 +22,7 @@ internal sealed class ApiKeyOptions
     /// </summary>
     public IList<string> Scopes { get; set; } = [];
 
-    /// <summary>Gets or sets the prefixes of the locks, values and sequences that the key can use. An empty list allows all names.</summary>
+    /// <summary>Gets or sets the prefixes of the locks, values and sequences that the key can use. If it's omitted, the key can use all names.</summary>
     public IList<string> Prefixes { get; set; } = [];
 
     /// <summary>Gets a value indicating whether the prefix list is present but empty, which can remove a restriction by accident.</summary>
@@ -34,15 +34,16 @@ internal sealed class ApiKeyOptions
     private static ApiKeyOptions Read(IConfigurationSection key)
     {
         string[] ReadList(string name) => [.. key.GetSection(name).GetChildren().Select(element => element.Value!)];
+        var prefixes = ReadList(nameof(Prefixes));
         return new ApiKeyOptions
         {
             Name = key[nameof(Name)],
             Hash = key[nameof(Hash)],
             Scopes = ReadList(nameof(Scopes)),
-            Prefixes = ReadList(nameof(Prefixes)),
+            Prefixes = prefixes,
 
-            // A list with elements has only child sections. An empty list has a value, the empty string.
-            HasEmptyPrefixList = key[nameof(Prefixes)] is not null,
+            // An empty list has a value, the empty string. Another configuration source can still add elements to it.
+            HasEmptyPrefixList = prefixes.Length == 0 && key[nameof(Prefixes)] is not null,
         };
     }
 }

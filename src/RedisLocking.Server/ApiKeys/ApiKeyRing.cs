@@ -42,8 +42,7 @@ internal sealed class ApiKeyRing
     public bool TryReplace(KeysFile file)
     {
         IReadOnlyList<ApiKeyOptions> newKeys = [.. _options.ApiKeys, .. file.Keys];
-        var keyErrors = ApiKey.FindErrors(newKeys).Concat(FindRemovedRestrictions(file.Keys));
-        _error = file.Error ?? keyErrors.FirstOrDefault();
+        _error = file.Error ?? ApiKey.FindErrors(newKeys).FirstOrDefault();
         if (_error is not null || file.Text == _fileText)
             return false;
         _fileText = file.Text;
@@ -72,19 +71,5 @@ internal sealed class ApiKeyRing
         }
 
         return found;
-    }
-
-    /// <summary>Returns an error for each key that would become unrestricted because its last prefix was removed.</summary>
-    private IEnumerable<string> FindRemovedRestrictions(IEnumerable<ApiKeyOptions> keys)
-    {
-        foreach (var key in keys)
-        {
-            var wasRestricted = _keys.Any(previous => previous.Name == key.Name && previous.IsRestricted);
-            if (wasRestricted && key.HasEmptyPrefixList)
-            {
-                yield return $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. "
-                    + "If this is intended, remove Prefixes. Otherwise, remove the key.";
-            }
-        }
     }
 }

@@ -116,6 +116,7 @@ public sealed class ApiKeyTests
     [InlineData("Service:ApiKeys:0:Scopes:0=write", "Scopes has 'write'. The valid scopes are lock, read, store, store-read, admin")]
     [InlineData("Service:ApiKeys:0:Name=", "Name is missing")]
     [InlineData("Service:ApiKeysFile=/nowhere/keys.json", "cannot be read")]
+    [InlineData("Service:ApiKeys:0:Prefixes=", "Prefixes is an empty list")]
     [InlineData("Service:AllowAnonymous=true", "Remove the keys or AllowAnonymous")]
     [InlineData("Service:MaxWait=01:00:00", "Service:MaxWait must be")]
     [InlineData("Service:MaxWaiting=0", "Service:MaxWaiting must be")]

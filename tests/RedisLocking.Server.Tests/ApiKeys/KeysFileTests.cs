@@ -94,10 +94,17 @@ public sealed class KeysFileTests
         }
     }
 
+    [Fact]
+    public void Empty_prefix_list_in_a_keys_file_is_an_error()
+    {
+        var file = KeysFile.Parse(CreateKeysJson(NewApiKey.Create().Hash, ",\"Prefixes\":[]"));
+
+        ApiKey.FindErrors(file.Keys).ShouldHaveSingleItem().ShouldContain("To allow all names, omit Prefixes");
+    }
+
     [Theory]
     [InlineData("""["order:*"]""", "Use 'order:' to match all names that start with it")]
     [InlineData("""["order:,cart:"]""", "Specify each prefix as a separate element")]
-    [InlineData("""[]""", "may use all names, because its list of prefixes is empty")]
     public void Suspicious_prefix_produces_a_warning(string prefixes, string expected)
     {
         var file = KeysFile.Parse(CreateKeysJson("sha256:" + new string('0', 64), $",\"Prefixes\":{prefixes}"));

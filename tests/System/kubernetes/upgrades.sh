@@ -7,12 +7,8 @@
 key() { printf '{"name": "%s", "hash": "sha256:%064d", "scopes": ["lock"], "prefixes": %s}' "$@"; }
 
 refuses_emptied_prefixes() {
-  local open
-  open=$(key open 1 '[]')
-  install_released "$1" --set-json "apiKeys.keys=[$open, $(key ci 2 '["ci:"]')]"
-  fails_with 'the key "ci" has an empty list of prefixes' upgrade --set-json "apiKeys.keys=[$open, $(key ci 2 '[]')]"
-  fails_with 'the key "open" has an empty list of prefixes' upgrade --set-json "apiKeys.keys=[$(key open 2 '[]')]"
-  says 'The key "open" has an empty list of prefixes, so it can still use all names' upgrade --reuse-values
+  install_released "$1" --set-json "apiKeys.keys=[$(key ci 2 '["ci:"]')]"
+  fails_with 'the key "ci" has an empty list of prefixes' upgrade --set-json "apiKeys.keys=[$(key ci 2 '[]')]"
 }
 
 confirms_emptied_lists() {

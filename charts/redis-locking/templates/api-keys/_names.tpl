@@ -23,18 +23,6 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The hashes of the installed keys that may use all names, as a JSON list. */}}
-{{- define "redis-locking.apiKeys.unlimited" -}}
-{{- $hashes := list -}}
-{{- $file := dig "data" "keys.json" "" (lookup "v1" "Secret" .Release.Namespace (include "redis-locking.apiKeys.secretName" .)) | b64dec | fromJson -}}
-{{- range $file.ApiKeys -}}
-{{- if not .Prefixes -}}
-{{- $hashes = append $hashes .Hash -}}
-{{- end -}}
-{{- end -}}
-{{- toJson $hashes -}}
-{{- end -}}
-
 {{- define "redis-locking.apiKeys.file" -}}
 {{- if .Values.apiKeys.existingSecret -}}{{ .Values.apiKeys.existingSecretKey }}{{- else -}}keys.json{{- end -}}
 {{- end -}}
