@@ -46,6 +46,8 @@ services:
       # FOR LOCAL DEVELOPMENT ONLY: any client that can reach the service can acquire or force-release any lock.
       # In other environments, remove this setting and configure API keys, as charts/redis-locking does.
       Service__AllowAnonymous: "true"
+      # Rejects web pages that point their own host name to this machine (DNS rebinding).
+      AllowedHosts: localhost;127.0.0.1;[::1];locks
     ports:
       - "127.0.0.1:8081:8080"
     depends_on:

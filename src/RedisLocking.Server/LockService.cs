@@ -111,6 +111,7 @@ internal static class LockService
     private static void AddApiKeyServices(IServiceCollection services)
     {
         services.AddSingleton<ApiKeyRing>();
+        services.AddSingleton<HostNameGuard>();
         services.AddSingleton<CrossOriginGuard>();
         services.AddHostedService<ApiKeysFile>();
 
@@ -230,6 +231,7 @@ internal static class LockService
         app.Use(app.Services.GetRequiredService<Draining>().CloseConnectionsAsync);
         app.UseExceptionHandler();
         app.UseStatusCodePages();
+        app.Use(app.Services.GetRequiredService<HostNameGuard>().InvokeAsync);
         if (app.Services.GetRequiredService<IOptions<ServiceOptions>>().Value.PathBase is { Length: > 0 } path)
             app.UsePathBase(path.TrimEnd('/'));
         app.UseRouting();

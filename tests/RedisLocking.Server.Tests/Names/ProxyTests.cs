@@ -15,7 +15,7 @@ public sealed class ProxyTests
     [InlineData("/V1/locks/a%2Fb")]
     public async Task Request_target_can_be_an_absolute_URL_and_the_route_is_case_insensitive(string target)
     {
-        await using var service = await TestService.StartAsync();
+        await using var service = await TestService.StartAsync("AllowedHosts=locks.example;127.0.0.1");
         using var connection = new TcpClient();
         await connection.ConnectAsync(service.Address.Host, service.Address.Port).WithTestTimeout();
 

@@ -62,7 +62,12 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     {
         var service = File.Services["locks"];
 
-        service.Environment.ShouldBe(new Dictionary<string, string> { ["Redis__ConnectionString"] = "redis:6379", ["Service__AllowAnonymous"] = "true" });
+        service.Environment.ShouldBe(new Dictionary<string, string>
+        {
+            ["Redis__ConnectionString"] = "redis:6379",
+            ["Service__AllowAnonymous"] = "true",
+            ["AllowedHosts"] = "localhost;127.0.0.1;[::1];locks",
+        });
         service.Ports.ShouldAllBe(port => port.StartsWith("127.0.0.1:", StringComparison.Ordinal));
         service.ReadOnly.ShouldBeTrue();
         service.CapDrop.Single().ShouldBe("ALL");
