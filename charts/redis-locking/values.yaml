@@ -107,7 +107,7 @@ externalRedis:
     passwordAsFile: false
   ports: []
 
-# Lock options (docs/reference/options.md). Durations use the format hh:mm:ss.
+# Lock options (docs/reference/options.md). Write durations with a unit, such as 10s, or as hh:mm:ss.
 locks:
   keyPrefix: ""
   ttl: ""
