@@ -53,7 +53,7 @@ internal static class LockService
             kestrel.Limits.MaxRequestBufferSize = LimitServices.MaxBufferSize;
         });
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = LimitServices.MaxBufferSize);
-        var (unknownNames, warnings) = ServiceSettings.CheckAndNormalize(builder.Configuration);
+        var unknownNames = ServiceSettings.CheckAndNormalize(builder.Configuration);
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
@@ -65,7 +65,7 @@ internal static class LockService
             app.UseMetrics(port);
         UsePipeline(app);
         MapEndpoints(app);
-        LogSettings(app, unknownNames, warnings);
+        LogSettings(app, unknownNames);
         return app;
     }
 
@@ -267,12 +267,10 @@ internal static class LockService
         app.MapDashboard();
     }
 
-    private static void LogSettings(WebApplication app, IEnumerable<string> unknownNames, IEnumerable<string> warnings)
+    private static void LogSettings(WebApplication app, IEnumerable<string> unknownNames)
     {
         foreach (var name in unknownNames)
             app.Logger.UnknownSetting(name);
-        foreach (var warning in warnings)
-            app.Logger.SuspiciousSetting(warning);
         foreach (var keyWarning in app.Services.GetRequiredService<ApiKeyRing>().Warnings)
             app.Logger.ApiKeyWarning(keyWarning);
         if (!app.Services.GetRequiredService<StoreKind>().IsRedis)

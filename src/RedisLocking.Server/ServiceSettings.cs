@@ -19,26 +19,20 @@ internal static class ServiceSettings
         [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
 
     /// <summary>Checks the sections, and converts their values to the formats that the configuration binder accepts.</summary>
-    /// <returns>The unknown names that might belong to another program, and the warnings to log.</returns>
+    /// <returns>The unknown names that might belong to another program.</returns>
     /// <exception cref="OptionsValidationException">A setting is invalid.</exception>
-    public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) CheckAndNormalize(ConfigurationManager configuration)
+    public static IReadOnlyList<string> CheckAndNormalize(ConfigurationManager configuration)
     {
-        var service = new SettingsReader();
-        service.Read(configuration.GetSection(ServiceOptions.Section),
-            [.. SettingDefinition.FromProperties(typeof(ServiceOptions)), .. AccessOptions.Settings]);
-        service.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
-
-        // Use a separate reader for these sections and ignore its warnings, because the library logs the same warnings when it binds the sections.
-        var library = new SettingsReader();
-        library.Read(configuration.GetSection("Redis"), RedisLockSection.Definitions, isShared: true);
-        library.Read(configuration.GetSection("Store"), [.. RedisStoreSection.Definitions, MemoryLimit.Setting], isShared: true);
-
-        string[] errors = [.. service.Errors, .. library.Errors];
-        if (errors.Length > 0)
+        var reader = new SettingsReader();
+        reader.Read(configuration.GetSection(ServiceOptions.Section), [.. SettingDefinition.FromProperties(typeof(ServiceOptions)), .. AccessOptions.Settings]);
+        reader.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
+        reader.Read(configuration.GetSection("Redis"), RedisLockSection.Definitions, isShared: true);
+        reader.Read(configuration.GetSection("Store"), [.. RedisStoreSection.Definitions, MemoryLimit.Setting], isShared: true);
+        if (reader.Errors is { Count: > 0 } errors)
             throw CreateException(errors);
 
-        configuration.AddInMemoryCollection([.. service.NormalizedValues, .. library.NormalizedValues]);
-        return ([.. service.UnknownNames, .. library.UnknownNames], [.. service.Warnings]);
+        configuration.AddInMemoryCollection(reader.NormalizedValues);
+        return [.. reader.UnknownNames];
     }
 
     /// <summary>Validates the bound options. The host would do the same, but would log a stack trace.</summary>

@@ -54,7 +54,7 @@ internal readonly record struct DurationSetting(DurationFormat Format, TimeSpan 
         return new(format, value);
     }
 
-    /// <summary>Describes how an ambiguous duration is read, and how to write it instead. The result follows the words "is read as".</summary>
+    /// <summary>Describes how an ambiguous duration is read, and how to write it instead. The result follows the words "would be read as".</summary>
     public string DescribeAmbiguity()
     {
         // Assume that each field was meant in a smaller unit, so that the last field is in seconds.

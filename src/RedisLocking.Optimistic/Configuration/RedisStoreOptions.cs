@@ -57,6 +57,11 @@ public sealed class RedisStoreOptions : IRedisOptions
     /// <value>By default, the ASP.NET Core web defaults, which use camel case.</value>
     public JsonSerializerOptions SerializerOptions { get; } = JsonSettings.CreateDefault();
 
+    /// <inheritdoc cref="IRedisOptions.SettingErrors"/>
+    internal IReadOnlyList<string> SettingErrors { get; set; } = [];
+
+    IReadOnlyList<string> IRedisOptions.SettingErrors => SettingErrors;
+
     /// <inheritdoc cref="IRedisOptions.SettingWarnings"/>
     internal IReadOnlyList<string> SettingWarnings { get; set; } = [];
 

@@ -11,7 +11,7 @@ internal sealed class RedisStoreOptionsValidator : IValidateOptions<RedisStoreOp
         if (errors.Count == 0)
             return ValidateOptionsResult.Success;
 
-        // Include the configuration warnings, because they often explain the error and aren't logged if validation fails.
-        return ValidateOptionsResult.Fail([.. errors.Select(error => $"{nameof(RedisStoreOptions)}.{error}"), .. options.SettingWarnings]);
+        // Include the misread settings, because they often explain the error.
+        return ValidateOptionsResult.Fail([.. errors.Select(error => $"{nameof(RedisStoreOptions)}.{error}"), .. options.SettingErrors]);
     }
 }

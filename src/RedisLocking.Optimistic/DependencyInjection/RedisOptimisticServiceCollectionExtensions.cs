@@ -101,7 +101,9 @@ public static class RedisOptimisticServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
-        configure(services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart());
+        var optionsBuilder = services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart();
+        configure(optionsBuilder);
+        optionsBuilder.AddSettingsCheck<RedisStoreOptions, IVersionedStore>(key);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
         StartupConnector.Add<IVersionedStore>(services, key);
         return key is null
@@ -113,6 +115,7 @@ public static class RedisOptimisticServiceCollectionExtensions
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisStoreOptions>>().Get(name);
         var settings = services.GetRequiredService<SettingsMonitor<RedisStoreOptions>>();
+        SettingsCheck.ThrowIfInvalid(name, options);
         settings.LogWarnings(name, options);
 
         var time = services.GetService<TimeProvider>();

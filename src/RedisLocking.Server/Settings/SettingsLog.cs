@@ -12,7 +12,4 @@ internal static partial class SettingsLog
         + "To use Redis, set the environment variable Redis__ConnectionString.",
         EventName = "InMemory")]
     public static partial void InMemoryDespiteSimilarSettings(this ILogger logger, string similarSettings);
-
-    [LoggerMessage(40, LogLevel.Warning, "Check the configuration: {Problem}")]
-    public static partial void SuspiciousSetting(this ILogger logger, string problem);
 }

@@ -10,7 +10,10 @@ internal interface IRedisOptions
     /// <summary>Gets the connection strings of the servers in a quorum, or else <see cref="ConnectionString"/> if it's set.</summary>
     IReadOnlyList<string> ConnectionStrings { get; }
 
-    /// <summary>Gets the problems that were found while the options were read from the configuration.</summary>
+    /// <summary>Gets the errors for the settings in the configuration that would be misread.</summary>
+    IReadOnlyList<string> SettingErrors { get; }
+
+    /// <summary>Gets the warnings for the unknown settings in the configuration.</summary>
     IReadOnlyList<string> SettingWarnings { get; }
 
     /// <summary>

@@ -15,8 +15,8 @@ internal static class MisplacedSettings
     // "RedisLock" is omitted, because applications often use that name for the settings of another library.
     private static readonly string[] SimilarSectionNames = ["RedisLocks", nameof(RedisLockOptions), $"{Section}Options"];
 
-    /// <summary>Returns a warning for each misplaced setting whose value isn't in effect.</summary>
-    public static IEnumerable<string> GetWarnings(IConfiguration configuration, RedisLockOptions options)
+    /// <summary>Returns an error for each misplaced setting whose value isn't in effect.</summary>
+    public static IEnumerable<string> FindErrors(IConfiguration configuration, RedisLockOptions options)
     {
         foreach (var (setting, candidateName) in configuration.GetChildren().SelectMany(GetCandidates))
         {
@@ -28,7 +28,7 @@ internal static class MisplacedSettings
             if (IsInEffect(value, GetOptionValue(options, optionName)))
                 continue;
 
-            yield return $"{setting.Path} is ignored, because AddRedisLocks reads the {Section} section. "
+            yield return $"{setting.Path} would be ignored, because AddRedisLocks reads the {Section} section. "
                 + $"Rename it to {Section}:{optionName}, or to {Section}__{optionName} if it is an environment variable.";
         }
     }

@@ -14,9 +14,8 @@ internal sealed class RedisLockOptionsValidator(string? registeredName) : IValid
         if (errors.Count == 0)
             return ValidateOptionsResult.Success;
 
-        // Include the warnings, because they aren't logged if startup fails, and they often explain the error. For example, a TTL of "30" is parsed
-        // as 30 days, which is out of range.
+        // Include the misread settings, because they often explain the error. For example, a TTL of "30" is parsed as 30 days, which is out of range.
         var qualifiedErrors = errors.Select(error => $"{nameof(RedisLockOptions)}.{error}");
-        return ValidateOptionsResult.Fail([.. qualifiedErrors, .. options.SettingWarnings]);
+        return ValidateOptionsResult.Fail([.. qualifiedErrors, .. options.SettingErrors]);
     }
 }

@@ -16,15 +16,16 @@ internal static class RedisLockSection
     public static IReadOnlyList<SettingDefinition> Definitions { get; } =
         [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(WithNestedSettings)];
 
-    /// <summary>Binds a section to the options, and records its warnings in them.</summary>
+    /// <summary>Binds a section to the options, and records its errors and warnings in them.</summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A value can't be converted to the type of its option.</exception>
     public static void Bind(IConfiguration section, RedisLockOptions options)
     {
         // A section with a different name, such as Redis, often contains the settings of a cache as well.
         var sectionName = (section as IConfigurationSection)?.Key;
         var isShared = !DefaultName.Equals(sectionName, StringComparison.OrdinalIgnoreCase);
-        var (values, warnings) = OptionsSection.Read<RedisLockOptions>(section, Definitions, isShared);
+        var (values, errors, warnings) = OptionsSection.Read<RedisLockOptions>(section, Definitions, isShared);
         values.Bind(options);
+        options.SettingErrors = [.. options.SettingErrors, .. errors];
         options.SettingWarnings = [.. options.SettingWarnings, .. warnings];
     }
 

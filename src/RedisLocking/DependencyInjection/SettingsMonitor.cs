@@ -64,6 +64,7 @@ internal sealed class SettingsMonitor<[DynamicallyAccessedMembers(DynamicallyAcc
             var reloaded = factory.Create(name);
             if (usesDefaultConnectionString)
                 reloaded.ConnectionString ??= configuration?[ConnectionString.ConfigurationKey];
+            SettingsCheck.ThrowIfInvalid(name, reloaded);
             return reloaded;
         }
     }

@@ -10,6 +10,8 @@ internal sealed record SettingDefinition(string Name, Type Type, IReadOnlyList<S
 {
     public bool IsList => Type.IsConstructedGenericType && Type.GetGenericTypeDefinition() == typeof(IList<>);
 
+    public bool IsSingleValue => !IsList && Children is null;
+
     /// <summary>Creates a definition for each writable property of an options class, except for callbacks.</summary>
     public static SettingDefinition[] FromProperties([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicProperties)] Type optionsType) =>
     [

@@ -19,7 +19,7 @@ public sealed class SettingTests
     }
 
     [Theory]
-    [InlineData("Service:MaxWait=30", "Service:MaxWait is '30', which is read as 30 days. If you mean 30 seconds, write 30s.")]
+    [InlineData("Service:MaxWait=30", "Service:MaxWait is '30', which would be read as 30 days. If you mean 30 seconds, write 30s.")]
     [InlineData("Service:MaxWait=PT30S", "Service:MaxWait must be a duration such as 30s, 5m or 00:00:30; it is 'PT30S'.")]
     [InlineData("Service:MaxWaiting=many", "Service:MaxWaiting must be an integer; it is 'many'.")]
     [InlineData("Service:AllowAnonymous=yes", "Service:AllowAnonymous must be true or false; it is 'yes'.")]
@@ -34,7 +34,11 @@ public sealed class SettingTests
     [InlineData("Service:ApiKeys:0=checkout", "Service:ApiKeys:0 must have Name, Hash, Scopes, Prefixes.")]
     [InlineData("Redis:OperationDeadline=5m", "Redis:OperationDeadline is 00:05:00; it must be between 10 ms and 1 min.")]
     [InlineData("Redis:OperationDeadlin=5s", "Redis:OperationDeadlin is unknown. Did you mean OperationDeadline?")]
-    [InlineData("Redis:Ttl=1", "Redis:Ttl is '1', which is read as 1 day")]
+    [InlineData("Redis:Ttl=1", "Redis:Ttl is '1', which would be read as 1 day")]
+    [InlineData("Service:MaxWait=0:05", "Service:MaxWait is '0:05', which would be read as 5 minutes")]
+    [InlineData("Redis:Ttl=0:30", "Redis:Ttl is '0:30', which would be read as 30 minutes")]
+    [InlineData("Store:OperationDeadline=0:01", "Store:OperationDeadline is '0:01', which would be read as 1 minute")]
+    [InlineData("Redis:Prefix=shop", "Redis:Prefix is unknown. Did you mean KeyPrefix?")]
     [InlineData("Store:Partitions=a", "Did you mean Partition?")]
     [InlineData("Metrics:Port=abc", "Metrics:Port must be an integer")]
     [InlineData("Metrics:Port=70000", "Metrics:Port must be from 1 to 65535")]

@@ -52,18 +52,14 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
         }
     }
 
-    [Theory]
-    [InlineData("Service:MaxWait=0:05", "Service:MaxWait is '0:05', which is read as 5 minutes")]
-    [InlineData("Redis:Ttl=0:30", "Redis:Ttl is '0:30', which is read as 30 minutes")]
-    [InlineData("Store:OperationDeadline=0:01", "Store:OperationDeadline is '0:01', which is read as 1 minute")]
-    [InlineData("Store:KeyPrefix='values'", "KeyPrefix is <'values'>, including the quotes")]
-    public async Task Suspicious_setting_logs_one_warning_and_is_not_an_error(string setting, string warning)
+    [Fact]
+    public async Task Quoted_prefix_logs_one_warning()
     {
-        await using var app = Create(Connection, setting);
+        await using var app = Create(Connection, "Store:KeyPrefix='values'");
 
         ResolveStores(app);
 
-        Warnings.ShouldHaveSingleItem().ShouldContain(warning);
+        Warnings.ShouldHaveSingleItem().ShouldContain("KeyPrefix is <'values'>, including the quotes");
     }
 
     [Fact]

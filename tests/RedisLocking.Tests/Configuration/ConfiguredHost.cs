@@ -36,6 +36,9 @@ internal sealed class ConfiguredHost : IAsyncDisposable
     /// <summary>Resolves the provider, which logs the warnings about its settings.</summary>
     public ILockProvider GetProvider() => Services.GetRequiredService<ILockProvider>();
 
+    /// <summary>Validates the options as the host does at startup, without connecting.</summary>
+    public void Validate() => Services.GetRequiredService<IStartupValidator>().Validate();
+
     public void Reload(params string[] settings)
     {
         Set(settings);
