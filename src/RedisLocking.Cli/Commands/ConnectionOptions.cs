@@ -143,8 +143,6 @@ internal sealed class ConnectionOptions
 
     private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
     {
-        if (ConnectionString.Parse(options.ConnectionString!).IsMalformed)
-            yield return $"{RedisSetting} {ParsedConnectionString.MalformedPartWarning}";
         if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix)", options.KeyPrefix) is { } prefixWarning)
             yield return prefixWarning;
 
@@ -167,8 +165,6 @@ internal sealed class ConnectionOptions
     {
         if (RedisLockOptionsRules.ValidateConnectionString(connectionString) is { } reason)
             throw CommandException.Usage($"{RedisSetting} cannot be used: {reason}");
-        if (ConnectionString.ParseOptions(connectionString).EndPoints.Count == 0)
-            throw CommandException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
         return connectionString;
     }
 

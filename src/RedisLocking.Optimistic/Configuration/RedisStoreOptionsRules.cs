@@ -9,11 +9,10 @@ internal static class RedisStoreOptionsRules
     private static readonly TimeSpan MinDeadline = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxDeadline = TimeSpan.FromMinutes(1);
 
+    /// <summary>Returns the errors of all options except for the connection string, which matters only if the store is created.</summary>
     public static List<string> FindErrors(RedisStoreOptions options)
     {
         var errors = new List<string>();
-        if (options.ConnectionString is { } connection && RedisLockOptionsRules.ValidateConnectionString(connection) is { } connectionError)
-            errors.Add($"{nameof(options.ConnectionString)} cannot be used: {connectionError}");
         if (options.PasswordFile is { } path && PasswordFile.Validate(path) is { } fileError)
             errors.Add($"{nameof(options.PasswordFile)} cannot be used: {fileError}");
         if (!IsValidName(options.KeyPrefix))
@@ -30,7 +29,7 @@ internal static class RedisStoreOptionsRules
     public static RedisStoreOptions Validate(RedisStoreOptions options, bool needsConnection)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var errors = FindErrors(options);
+        List<string> errors = [.. FindErrors(options), .. RedisLockOptionsRules.FindConnectionStringErrors(options)];
         if (needsConnection && options.ConnectionString is null)
             errors.Add($"{nameof(options.ConnectionString)} is not set.");
         if (errors.Count > 0)

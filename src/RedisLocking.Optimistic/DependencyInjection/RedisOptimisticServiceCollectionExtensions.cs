@@ -103,7 +103,7 @@ public static class RedisOptimisticServiceCollectionExtensions
         var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
         var optionsBuilder = services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart();
         configure(optionsBuilder);
-        optionsBuilder.AddSettingsCheck<RedisStoreOptions, IVersionedStore>(key);
+        optionsBuilder.AddSettingsCheck<RedisStoreOptions, IVersionedStore>(key, hasClientFactory: connection is not null);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
         StartupConnector.Add<IVersionedStore>(services, key);
         return key is null

@@ -2,8 +2,5 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>
-/// The exception that is thrown when a client can't be created, because the connection string has no valid server, or because the password file
-/// or the application's callback failed.
-/// </summary>
+/// <summary>The exception that is thrown when a client can't be created, because the password file or the application's callback failed.</summary>
 internal sealed class ClientSetupException(string message, Exception? innerException = null) : RedisException(message, innerException);

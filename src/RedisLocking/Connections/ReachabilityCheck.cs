@@ -41,8 +41,7 @@ internal sealed class ReachabilityCheck(TimeSpan interval)
             connection.Logger.UnreachableAtStartup(connection.Address, reason);
     }
 
-    // A connection string without a valid server already has a warning.
-    private static bool IsUnavailable(RedisConnection connection) => connection is { WasConnected: false, IsDisposed: false, Address.Length: > 0 };
+    private static bool IsUnavailable(RedisConnection connection) => connection is { WasConnected: false, IsDisposed: false };
 
     /// <summary>Waits for the current attempt to connect, or starts another one if it threw. Returns the reason to log if it has failed.</summary>
     private static async Task<string> TryOpenAsync(RedisConnection connection)

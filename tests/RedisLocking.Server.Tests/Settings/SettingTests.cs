@@ -39,6 +39,7 @@ public sealed class SettingTests
     [InlineData("Redis:Ttl=0:30", "Redis:Ttl is '0:30', which would be read as 30 minutes")]
     [InlineData("Store:OperationDeadline=0:01", "Store:OperationDeadline is '0:01', which would be read as 1 minute")]
     [InlineData("Redis:Prefix=shop", "Redis:Prefix is unknown. Did you mean KeyPrefix?")]
+    [InlineData("Store:ConnectionString=127.0.0.1:1,secret", "Store:ConnectionString cannot be used: it has a part that could be a password")]
     [InlineData("Store:Partitions=a", "Did you mean Partition?")]
     [InlineData("Metrics:Port=abc", "Metrics:Port must be an integer")]
     [InlineData("Metrics:Port=70000", "Metrics:Port must be from 1 to 65535")]

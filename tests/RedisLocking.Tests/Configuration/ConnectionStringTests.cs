@@ -49,6 +49,19 @@ public sealed class ConnectionStringTests
     [InlineData("a:6379;password=secret", "not semicolons")]
     [InlineData("@Microsoft.KeyVault(SecretUri=https://vault.invalid/redis)", "was resolved")]
     [InlineData("redis://:secret@a:6379,abortConnect=false", "A URL cannot have options")]
+    [InlineData("redis://a,password=secret@b", "a URL cannot have options")]
+    [InlineData("localhost,abortConnect false", "neither a valid server address nor an option")]
+    [InlineData("a:6379,b:6379/0,c:6379", "neither a valid server address nor an option")]
+    [InlineData("user:secret@a:6379,b:6379", "neither a valid server address nor an option")]
+    [InlineData(":6379,redis,password=secret", "neither a valid server address nor an option")]
+    [InlineData("${REDIS_REPLICA},redis,password=secret", "was resolved")]
+    [InlineData("a:6379,password:123,secret", "neither a valid server address nor an option")]
+    [InlineData("a:6379,name=app;password=secret", "Separate options with commas")]
+    [InlineData("${REDIS}:sec=ret,secret", "was resolved")]
+    [InlineData("a:6379,secret", "could be a password")]
+    [InlineData("a:6379,ssl=true,secret", "could be a password")]
+    [InlineData("a:6379,12345678", "could be a password")]
+    [InlineData("a, password = sec,ret", "could be a password")]
     [InlineData("http://secret", "redis://")]
     [InlineData("redis://user:secret@", "redis://user:password@host:6379/0")]
     [InlineData("redis://a/secret", "database")]
@@ -63,39 +76,21 @@ public sealed class ConnectionStringTests
     }
 
     [Theory]
-    [InlineData("cache_1.internal.,[::1]:7000,10.0.0.1", false, "cache_1.internal.:0", "[::1]:7000", "10.0.0.1:0")]
-    [InlineData("localhost,abortConnect false", true, "localhost:0")]
-    [InlineData("a:6379,b:6379/0,c:6379", true, "a:6379", "c:6379")]
-    [InlineData("user:secret@a:6379,b:6379", true, "b:6379")]
-    [InlineData(":6379,redis,password=x", true, "redis:0")]
-    [InlineData("${REDIS_REPLICA},redis,password=x", true, "redis:0")]
-    [InlineData("$HOST:6379,$(HOST),%HOST%.internal,redis", true, "redis:0")]
-    [InlineData("a:6379, password = x, b", false, "a:6379", "b:0")]
-    [InlineData("a:6379,password=x,b:6379,password=x,c,password=x", false, "a:6379", "b:6379", "c:0")]
-    [InlineData("a:6379,password=x,b:6379,password=x,c", false, "a:6379", "b:6379", "c:0")]
-    [InlineData("a:6379, password = sec,ret", true, "a:6379")]
-    [InlineData("a:6379,password = sec, ret", true, "a:6379")]
-    [InlineData("a:6379,password:123,secret", true, "a:6379")]
-    public void Parse_keeps_the_valid_servers_and_reports_other_entries(string text, bool isMalformed, params string[] servers)
-    {
-        ConnectionString.Parse(text).IsMalformed.ShouldBe(isMalformed);
-        GetServers(text).ShouldBe(servers);
-    }
+    [InlineData("cache_1.internal.,[::1]:7000,10.0.0.1", "cache_1.internal.:0", "[::1]:7000", "10.0.0.1:0")]
+    [InlineData("a:6379,$CONFIG=,$INFO=details", "a:6379")]
+    [InlineData("a,b:6380", "a:0", "b:6380")]
+    [InlineData("a,b,serviceName=main,password=x", "a:0", "b:0")]
+    [InlineData("a:6379, password = x, b:6379,", "a:6379", "b:6379")]
+    [InlineData("!/run/redis@main/redis.sock", "/run/redis@main/redis.sock")]
+    [InlineData("shop.redis.cache.windows.net:6380,password=a+b/c=,ssl=True,abortConnect=False", "shop.redis.cache.windows.net:6380")]
+    [InlineData("clustercfg.shop.abc123.use1.cache.amazonaws.com:6379,ssl=true,user=app,password=x", "clustercfg.shop.abc123.use1.cache.amazonaws.com:6379")]
+    [InlineData("localhost:55001,password=a{b}(c)~*!+-_.", "localhost:55001")]
+    public void Valid_servers_are_accepted(string text, params string[] servers) => GetServers(text).ShouldBe(servers);
 
+    // Only newer clients can parse sentinelPassword, so the test calls the rules directly.
     [Fact]
-    public void Parse_keeps_a_Unix_socket_whose_path_has_an_at_sign() =>
-        Parse_keeps_the_valid_servers_and_reports_other_entries("!/run/redis@main/redis.sock", isMalformed: false, "/run/redis@main/redis.sock");
-
-    // Only newer clients can parse sentinelPassword, so the test supplies the parsed options.
-    [Fact]
-    public void Sentinel_password_option_is_not_treated_as_a_misplaced_password()
-    {
-        var options = ConnectionString.ParseOptions("sentinel1,sentinel2,serviceName=main");
-
-        MalformedServers.Remove(options, "sentinel1,serviceName=main,sentinelPassword=secret,sentinel2").ShouldBeFalse();
-
-        options.EndPoints.Count.ShouldBe(2);
-    }
+    public void Sentinel_password_option_is_not_treated_as_a_misplaced_password() =>
+        Should.NotThrow(() => ServerListRules.Validate("sentinel1,serviceName=main,sentinelPassword=secret,sentinel2"));
 
     // Port 0 means that the client uses the default port.
     private static IEnumerable<string> GetServers(string text) => ConnectionString.ParseOptions(text).EndPoints.Select(EndPointFormatter.Format);

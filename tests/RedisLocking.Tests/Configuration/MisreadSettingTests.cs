@@ -24,6 +24,8 @@ public sealed class MisreadSettingTests
     [InlineData("RedisLocking:Quorum=a,b,c", "The name of its first element is RedisLocking:Quorum:0.")]
     [InlineData("RedisLocking:KeyPrefix:0=shop", "RedisLocking:KeyPrefix must be a single value")]
     [InlineData("RedisLocking:Deadlocks=false", "RedisLocking:Deadlocks must be a section, not a single value. Its settings are SearchAfter, Detect")]
+    [InlineData("ConnectionStrings:Redis=default:secret@127.0.0.1:1", "ConnectionString cannot be used: it has a part that is neither")]
+    [InlineData("ConnectionStrings:Redis=127.0.0.1:1,secret", "ConnectionString cannot be used: it has a part that could be a password")]
     [InlineData("RedisLocks:Ttl=00:00:10", "RedisLocks:Ttl would be ignored, because AddRedisLocks reads the RedisLocking section")]
     [InlineData("RedisLoking:Ttl=00:00:10", "RedisLoking:Ttl would be ignored, because AddRedisLocks reads the RedisLocking section")]
     [InlineData("REDISLOCKING_KEY_PREFIX=shop", "or to RedisLocking__KeyPrefix if it is an environment variable")]
@@ -49,6 +51,7 @@ public sealed class MisreadSettingTests
     [Theory]
     [InlineData("RedisLocking:MaxHold=600")]
     [InlineData("RedisLocking:Prefix=shop")]
+    [InlineData("ConnectionStrings:Redis=#{Redis}#")]
     public async Task Misread_setting_is_ignored_if_the_provider_is_replaced(string setting)
     {
         await using var replacement = new RedisLockProvider(new RedisLockOptions { ConnectionString = "127.0.0.1:1" });
@@ -58,6 +61,14 @@ public sealed class MisreadSettingTests
         host.Validate();
 
         host.GetProvider().ShouldBeSameAs(replacement);
+    }
+
+    [Fact]
+    public async Task Invalid_default_connection_string_fails_the_startup()
+    {
+        await using var host = new ConfiguredHost(["ConnectionStrings:Redis=#{Redis}#"], builder => builder.AddRedisLocks(connectionName: null));
+
+        Should.Throw<ArgumentException>(host.Validate).Message.ShouldContain("ConnectionString cannot be used");
     }
 
     [Fact]
