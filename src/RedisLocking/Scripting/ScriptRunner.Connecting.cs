@@ -48,11 +48,26 @@ internal sealed partial class ScriptRunner
 
     private async Task<IConnectionMultiplexer> ProbeSlotsAsync(IConnectionMultiplexer client, TimeSpan deadline)
     {
+        // Wait before the probe, because its result lets all calls proceed.
+        await WaitForEvictionPolicyAsync(client, deadline).ConfigureAwait(false);
+
         // Another call might have completed the detection while this one was waiting.
         if (!connection.Cluster.IsKnown)
             await WaitForReplyAsync(_slotProbe.ProbeAsync(client), deadline).ConfigureAwait(false);
         NativeDelete?.Refresh(client);
         return client;
+    }
+
+    /// <summary>Waits until the eviction policy is known, so that it also applies to the first acquisition.</summary>
+    private async Task WaitForEvictionPolicyAsync(IConnectionMultiplexer client, TimeSpan deadline)
+    {
+        if (connection.Eviction?.WaitForFirstResultAsync(client) is not { IsCompleted: false } check)
+            return;
+
+        // Leave time for the call, because an unresponsive node of a Cluster must not prevent calls to the other nodes.
+        var checkDeadline = deadline - (GetRemaining(deadline) / 2);
+        Task waiting = WaitForReplyAsync(Task.WhenAny(check), checkDeadline);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void RefreshCapabilities(IConnectionMultiplexer client)

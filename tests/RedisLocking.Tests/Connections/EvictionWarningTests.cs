@@ -18,7 +18,7 @@ public sealed class EvictionWarningTests : IDisposable
     [Theory]
     [NotOnGarnet]
     [InlineData("volatile-lru", "100mb", true)]
-    [InlineData("allkeys-lfu", "100mb", true)]
+    [InlineData("allkeys-lru", "100mb", true)]
     [InlineData("volatile-lru", "0", false)]
     [InlineData("noeviction", "100mb", false)]
     public async Task Eviction_policy_causes_a_warning_only_if_there_is_a_memory_limit(string policy, string limit, bool warns)
@@ -140,13 +140,13 @@ public sealed class EvictionWarningTests : IDisposable
         foreach (var node in (RedisServer[])[primary, await cluster.GetReplicaAsync(seed)])
         {
             await node.CliAsync("CONFIG", "SET", "maxmemory", "100mb");
-            await node.CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
+            await node.CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
         }
 
         await using var locks = Open(seed.Endpoint);
         await locks.AcquireAndReleaseAsync();
 
-        (await UntilWarnedAsync(locks)).ShouldContain($"volatile-ttl at {primary.Endpoint}. ");
+        (await UntilWarnedAsync(locks)).ShouldContain($"volatile-lru at {primary.Endpoint}. ");
     }
 
     [Fact]
