@@ -103,7 +103,7 @@ public sealed class AddFenceTests
         try
         {
             var builder = Host.CreateEmptyApplicationBuilder(new());
-            builder.AddFence<Blog>().Services
+            builder.AddFence<Blog>().Services.AddInMemoryLocking()
                 .AddDbContext<Blog>(options => options.UseSqlite($"Data Source={folder}/blog.db;Pooling=false").IgnoreManyProviders());
             using var host = builder.Build();
             await using var scope = host.Services.CreateAsyncScope();

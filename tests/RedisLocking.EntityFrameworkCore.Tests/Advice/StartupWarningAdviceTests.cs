@@ -150,7 +150,7 @@ public sealed class StartupWarningAdviceTests(Databases databases) : HostedShopT
         async Task RunUntilAsync(Action<IServiceCollection> addFence, Func<bool> hasCleanupRun)
         {
             var builder = Host.CreateEmptyApplicationBuilder(new());
-            addFence(builder.Services.AddSingleton<ILoggerFactory>(Log));
+            addFence(builder.Services.AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking());
             if (eventId == LogEventIds.CleanupNeedsRequest)
                 builder.Services.AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant."));
             else

@@ -8,35 +8,28 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
-/// <summary>Tests the warning about a fence without a lock provider.</summary>
+/// <summary>Tests the startup check for a fence without a lock provider.</summary>
 [Tier.Unit]
 public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
-    private int WarningCount => Log.CountEvent(LogEventIds.MissingLockProvider);
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Fence_without_a_lock_provider_logs_a_warning_and_the_host_starts(bool hasAutomaticFence)
+    public async Task Fence_without_a_lock_provider_fails_at_startup(bool hasAutomaticFence)
     {
         var builder = NewBuilder();
         builder.AddFence<ShopDb>(options => options.GuardOwnTransactions = hasAutomaticFence);
 
-        await RunAsync(builder.Build());
-
-        WarningCount.ShouldBe(1);
+        await ShouldRejectAsync(() => RunAsync(builder.Build()), "Call builder.AddRedisLocks()");
     }
 
     [Fact]
-    public async Task Multiple_contexts_get_one_warning()
+    public async Task Startup_error_lists_all_contexts()
     {
         var builder = NewBuilder();
         builder.Services.AddFence<ShopDb>().AddFence<ModuleDb>().AddDbContext<ModuleDb>(Database.Configure);
 
-        await RunAsync(builder.Build());
-
-        WarningCount.ShouldBe(1);
-        Log.Count("ShopDb and ModuleDb, but no lock provider").ShouldBe(1);
+        await ShouldRejectAsync(() => RunAsync(builder.Build()), "ShopDb and ModuleDb, but no lock provider");
     }
 
     [Theory]
@@ -46,7 +39,7 @@ public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest
     [InlineData("provider that must not be created")]
     [InlineData("test locks")]
     [InlineData("suppression")]
-    public async Task Host_with_a_lock_provider_or_a_suppression_logs_no_warning(string setup)
+    public async Task Host_with_a_lock_provider_or_a_suppression_starts(string setup)
     {
         var builder = NewBuilder();
         builder.AddFence<ShopDb>(options =>
@@ -64,38 +57,32 @@ public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest
             _ => builder.Services,
         };
 
-        await RunAsync(builder.Build());
-
-        WarningCount.ShouldBe(0);
+        await Should.NotThrowAsync(() => RunAsync(builder.Build()));
     }
 
     [Fact]
-    public async Task Provider_that_only_the_container_knows_logs_no_warning()
+    public async Task Host_starts_with_a_provider_that_only_the_container_knows()
     {
         var builder = NewBuilder();
         builder.AddFence<ShopDb>();
         builder.ConfigureContainer(new SeparateContainerFactory(), container => container.AddInMemoryLocking());
 
-        await RunAsync(builder.Build());
-
-        WarningCount.ShouldBe(0);
+        await Should.NotThrowAsync(() => RunAsync(builder.Build()));
     }
 
     [Fact]
-    public async Task Test_server_without_a_lock_provider_logs_no_warning()
+    public async Task Test_server_without_a_lock_provider_starts()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseTestServer();
         builder.Services.AddSingleton<ILoggerFactory>(Log).AddDbContext<ShopDb>(Database.Configure).AddFence<ShopDb>();
 
-        await RunAsync(builder.Build());
-
-        WarningCount.ShouldBe(0);
+        await Should.NotThrowAsync(() => RunAsync(builder.Build()));
     }
 
     // The EF Core tools build the host and create the context in this way.
     [Fact]
-    public void Host_that_is_never_started_logs_no_warning()
+    public void Host_that_is_never_started_can_create_the_context()
     {
         var builder = NewBuilder();
         builder.AddFence<ShopDb>();
@@ -103,8 +90,6 @@ public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest
         using var scope = host.Services.CreateScope();
 
         scope.ServiceProvider.GetRequiredService<ShopDb>().Database.GenerateCreateScript().ShouldContain("lock_fence");
-
-        WarningCount.ShouldBe(0);
     }
 
     private static async Task RunAsync(IHost host)
