@@ -39,6 +39,10 @@ internal sealed class ChangedEntities
         }
     }
 
+    /// <summary>Returns the entities, and the objects that their navigations have gained or lost. The result is empty if the search fails.</summary>
+    public static HashSet<object> FindWithRelated(DbContext context) => new(
+        EntryReader.ReadOrEmpty(() => new ChangedEntities(context).GetChangedAndRelated()), ReferenceEqualityComparer.Instance);
+
     private static HashSet<object> GetTargets(IUpdateEntry entry, INavigationBase navigation)
     {
         var targets = new HashSet<object>(ReferenceEqualityComparer.Instance);
@@ -50,14 +54,20 @@ internal sealed class ChangedEntities
     private bool MayHaveChanges(IUpdateEntry entry) =>
         EntryReader.HasChanges(entry)
         || !EntryReader.IsComparable(entry)
-        || entry.EntityType.GetNavigations().Any(navigation => DiffersFromForeignKeys(entry, navigation))
+        || entry.EntityType.GetNavigations().Any(navigation => GetDifference(entry, navigation).Count > 0)
         || entry.EntityType.GetSkipNavigations().Any(navigation => DiffersFromJoinEntities(entry, navigation));
 
+    private IEnumerable<object> GetChangedAndRelated() => _entries
+        .Where(MayHaveChanges)
+        .SelectMany(entry => entry.EntityType.GetNavigations().SelectMany(navigation => GetDifference(entry, navigation)).Append(EntryReader.GetEntity(entry)));
+
     // EF Core keeps the navigations of tracked entities consistent with their foreign keys, so a difference is a change that it hasn't detected yet.
-    private bool DiffersFromForeignKeys(IUpdateEntry entry, INavigation navigation)
+    private HashSet<object> GetDifference(IUpdateEntry entry, INavigation navigation)
     {
         var expected = navigation.IsOnDependent ? FindPrincipals([entry], navigation.ForeignKey) : FindDependents(entry, navigation.ForeignKey);
-        return !GetTargets(entry, navigation).SetEquals(expected.Select(EntryReader.GetEntity));
+        var difference = GetTargets(entry, navigation);
+        difference.SymmetricExceptWith(expected.Select(EntryReader.GetEntity));
+        return difference;
     }
 
     private bool DiffersFromJoinEntities(IUpdateEntry entry, ISkipNavigation navigation)

@@ -22,6 +22,36 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Late_save_of_a_scoped_context_from_a_factory_holds_the_lock_and_is_fenced(bool hasNewerHolder)
+    {
+        StartWith(services => services.AddPooledDbContextFactory<ShopDb>(Database.Configure)
+            .AddScoped(scope => scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext()));
+        FakeLease newerLease = null!;
+        await RunLockedAsync(async () =>
+        {
+            newerLease = NewerLease;
+            (await Db.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
+        });
+
+        (await IsFreeAsync()).ShouldBeFalse();
+        if (hasNewerHolder)
+        {
+            await BuyElsewhereAsync(newerLease);
+            await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+        }
+        else
+        {
+            await Db.SaveChangesAsync();
+            (await IsFreeAsync()).ShouldBeTrue();
+        }
+
+        await StockShouldBeAsync(hasNewerHolder ? 99 : 90);
+        Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(0);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Lock_is_held_until_both_contexts_have_saved(bool savesShopFirst)
