@@ -82,6 +82,9 @@ internal sealed class HeldLock
     /// <summary>Gets or sets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
     public bool HasUnprotectedRead { get; set; }
 
+    /// <summary>Gets or sets whether a rollback has removed the token after the handler had read. All later writes are then rejected.</summary>
+    public bool HasRolledBackAfterRead { get; set; }
+
     /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
     public AutomaticFenceTransaction? RecordedIn { get; set; }
 

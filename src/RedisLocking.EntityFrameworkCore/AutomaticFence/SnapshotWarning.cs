@@ -26,7 +26,10 @@ internal sealed class SnapshotWarning(FenceChecker checker)
             return;
 
         var precedesToken = enlistment == LockEnlistment.Added ? transaction.HasSnapshot : checker.Rows.CreatesSnapshotBeforeLocking(transaction);
-        if (precedesToken)
-            running.Request.WarnOnce(FencingLog.SnapshotBeforeLock, checker.Warnings.ContextName);
+        if (!precedesToken)
+            return;
+
+        transaction.AddLocksAfterSnapshot(locks);
+        running.Request.WarnOnce(FencingLog.SnapshotBeforeLock, checker.Warnings.ContextName);
     }
 }

@@ -50,6 +50,28 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_after_the_rollback_of_the_token_is_rejected(bool readsAgain)
+    {
+        Start();
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+
+        var rejection = await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(async () =>
+        {
+            var product = await Db.Products.SingleAsync(row => row.Id == Id);
+            await transaction.RollbackAsync();
+            if (readsAgain)
+                await Db.Products.CountAsync();
+            product.Stock--;
+            await Db.SaveChangesAsync();
+        }));
+
+        rejection.Message.ShouldContain("rolled back after a read");
+        await StockShouldBeAsync(100);
+    }
+
     [Fact]
     public async Task First_read_of_a_superseded_holder_is_rejected()
     {

@@ -165,22 +165,22 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public async Task Write_outside_of_a_transaction_logs_a_warning_only_if_its_rollback_would_remove_the_token(bool beginsBeforeLock, int expectedWarnings)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_outside_of_a_transaction_is_rejected_only_if_its_rollback_would_remove_the_token(bool beginsBeforeLock)
     {
         Start();
         await using var outer = beginsBeforeLock ? await Db.Database.BeginTransactionAsync() : null;
 
-        await RunLockedAsync(async () =>
+        var failure = await Record.ExceptionAsync(() => RunLockedAsync(async () =>
         {
             await using var inner = beginsBeforeLock ? null : await Db.Database.BeginTransactionAsync();
             await Db.Products.CountAsync();
             await BuyInBulkAsync(NewContext());
-        });
+        }));
 
-        Log.CountEvent(LogEventIds.ReadWithoutToken).ShouldBe(expectedWarnings);
-        await StockShouldBeAsync(99);
+        (failure?.GetType()).ShouldBe(beginsBeforeLock ? typeof(LockLostException) : null);
+        await StockShouldBeAsync(beginsBeforeLock ? 100 : 99);
     }
 
     private void ShouldLogRemedyOnce(string remedy)

@@ -25,19 +25,14 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         await StockShouldBeAsync(100);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Second_context_commits_while_the_transaction_of_the_first_is_open(bool beginsBeforeLock)
+    [Fact]
+    public async Task Second_context_commits_while_the_transaction_of_the_first_is_open()
     {
         Start();
-        if (beginsBeforeLock)
-            await Db.Database.BeginTransactionAsync();
 
         await RunLockedAsync(async () =>
         {
-            if (!beginsBeforeLock)
-                await Db.Database.BeginTransactionAsync(System.Data.IsolationLevel.RepeatableRead);
+            await Db.Database.BeginTransactionAsync(System.Data.IsolationLevel.RepeatableRead);
             await Db.Database.ExecuteSqlAsync($"INSERT INTO products (id, stock) VALUES ({OtherProductId}, 1)");
             await BuyAsync(NewContext());
             await StockShouldBeAsync(99);

@@ -46,6 +46,10 @@ internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
 
     public static bool HasSqlState(Exception? failure, string sqlState) => GetCauses(failure).OfType<DbException>().Any(cause => cause.SqlState == sqlState);
 
+    /// <summary>Determines whether a write was rejected as described in "Transactions from before the lock" in docs/fencing/ef-core-details.md.</summary>
+    public static bool IsUnprotectedWrite(Exception? failure) =>
+        GetCauses(failure).Any(cause => cause is LockLostException && cause.Message.EndsWith("after acquiring the lock.", StringComparison.Ordinal));
+
     public static string Describe(Exception? failure) => string.Join(" <- ", GetCauses(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
 
     public bool Matches(Outcome other, bool comparesValues) =>

@@ -11,7 +11,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 /// <item>A transaction from before the lock that hasn't read before the lock follows the same rules, but can log warning 122 on PostgreSQL.</item>
 /// <item>A nested message follows the same rules, but can log warning 122 for its own lock if its sender's transaction uses a snapshot.</item>
 /// <item>With a snapshot from before the lock, an update is lost only with warning 122, and only after a commit that can't update the fence row.</item>
-/// <item>A write outside of a rolled-back transaction from before the lock is lost only with warning 110.</item>
+/// <item>A write outside of a rolled-back transaction from before the lock is never lost.</item>
 /// </list>
 /// </summary>
 internal sealed class RaceRunner : IAsyncDisposable
@@ -73,11 +73,10 @@ internal sealed class RaceRunner : IAsyncDisposable
             return null;
 
         LostWithWarning++;
-        var expectedWarning = race.Second.WritesIndependently ? LogEventIds.ReadWithoutToken : LogEventIds.SnapshotBeforeLock;
-        if (!newer.Warnings.Contains(expectedWarning))
+        if (!newer.Warnings.Contains(LogEventIds.SnapshotBeforeLock))
             return $"An update was lost without a warning. {result}";
 
-        var isDocumentedLoss = result.LostUpdates > 0 && (race.Second.WritesIndependently || MayLeaveRowUnchanged(race));
+        var isDocumentedLoss = result.LostUpdates > 0 && MayLeaveRowUnchanged(race);
         return isDocumentedLoss ? null : $"The fence accepted a write that was based on a stale snapshot. {result}";
     }
 
@@ -106,9 +105,7 @@ internal sealed class RaceRunner : IAsyncDisposable
     {
         var first = race.First;
         var isSerializableOnPostgreSql = _database.Provider == Provider.PostgreSql && first.Isolation == System.Data.IsolationLevel.Serializable;
-        var recordsOutsideOfSnapshot = _database.IsMySql
-            && race.Second is { Transaction: TransactionStyle.Context, Read: ReadStyle.FactoryContext or ReadStyle.SecondFencedType };
-        return first.Transaction == TransactionStyle.Scope || first.WritesIndependently || isSerializableOnPostgreSql || recordsOutsideOfSnapshot;
+        return first.Transaction == TransactionStyle.Scope || first.WritesIndependently || isSerializableOnPostgreSql;
     }
 
     private async Task<string?> CheckNoUpdateIsLostAsync(Race race)

@@ -83,6 +83,8 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         }
 
         var uncontendedRun = await runner.RunAsync(scenario, hasFencing: true);
+        if (Allowances.IsRejectedForOuterTransaction(scenario, uncontendedRun.FindFirstDifference(baselineRun)?.Actual))
+            return null;
         if (uncontendedRun.DescribeDifference(baselineRun) is { } difference)
             return new Violation(scenario, Visit: null, "Without contention, the scenario's result differs from plain EF Core.", difference);
         if (uncontendedRun.LateRelease is { } lateRelease)
