@@ -27,10 +27,10 @@ public sealed class StartupWarningAdviceTests(Databases databases) : HostedShopT
         after: services => AddFenced<ShopDb>(services).AddDbContext<ReportDb>(Database.Configure).AddFence<ReportDb>());
 
     [Fact]
-    public Task Unfenced_context_that_reads_is_resolved_by_RecordTokenOnAcquire_and_a_suppression() => VerifyAdviceAsync<ShopDb>(
+    public Task Unfenced_context_that_reads_is_resolved_by_a_suppression() => VerifyAdviceAsync<ShopDb>(
         LogEventIds.UnfencedContext,
         before: services => AddFenced<ShopDb>(services).AddDbContext<ReportDb>(Database.Configure),
-        after: services => AddFenced<ShopDb>(services, options => options.SuppressStartupWarnings<ReportDb>().RecordTokenOnAcquire = true)
+        after: services => AddFenced<ShopDb>(services, options => options.SuppressStartupWarnings<ReportDb>())
             .AddDbContext<ReportDb>(Database.Configure));
 
     [Theory]

@@ -16,9 +16,9 @@ internal enum ReadStyle
     FromSql,
     FactoryContext,
     SecondFencedType,
-
-    // These two need RecordTokenOnAcquire.
     UnfencedType,
+
+    /// <summary>This needs <c>RecordTokenOnAcquire</c>.</summary>
     SeparateConnection,
 }
 
@@ -85,7 +85,7 @@ internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
 
     public bool WritesIndependently => Outcome == TransactionOutcome.RollbackAfterIndependentWrite;
 
-    public bool UsesUnfencedReader => Read is ReadStyle.UnfencedType or ReadStyle.SeparateConnection;
+    public bool UsesSeparateConnection => Read == ReadStyle.SeparateConnection;
 
     /// <summary>
     /// Determines whether the transaction begins after the product's lock is acquired, or is READ COMMITTED and contains the write. All generated purchases

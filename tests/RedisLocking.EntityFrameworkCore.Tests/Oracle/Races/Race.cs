@@ -23,7 +23,7 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
         var random = SeededRandom.Create(stream: 3, seed);
         var first = GeneratePurchase(provider, random);
         var second = GeneratePurchase(provider, random);
-        var recordsOnAcquire = first.UsesUnfencedReader || second.UsesUnfencedReader || random.Next(8) == 0;
+        var recordsOnAcquire = first.UsesSeparateConnection || second.UsesSeparateConnection || random.Next(8) == 0;
         var leaseExpires = random.Next(3) > 0;
         var schedule = random.Next();
         var fenceRowExists = random.Next(2) == 0;
