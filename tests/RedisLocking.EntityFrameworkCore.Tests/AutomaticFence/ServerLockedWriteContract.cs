@@ -45,19 +45,19 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task TransactionScope_holds_a_lock_acquired_inside_it_or_logs_a_warning(bool guards)
+    public async Task TransactionScope_holds_a_lock_acquired_inside_it(bool guards)
     {
         Start(guards);
         using (var scope = NewTransactionScope())
         {
             await RunLockedAsync(() => BuyAsync(Db));
-            (await IsFreeAsync()).ShouldBe(!guards);
+            (await IsFreeAsync()).ShouldBeFalse();
             scope.Complete();
         }
 
         (await IsFreeAsync()).ShouldBeTrue();
         await StockShouldBeAsync(99);
-        Log.Count("the transaction of a TransactionScope is still open").ShouldBe(guards ? 0 : 1);
+        Log.CountEvent(LogEventIds.LockReleasedBeforeCommit).ShouldBe(0);
     }
 
     [Fact]
