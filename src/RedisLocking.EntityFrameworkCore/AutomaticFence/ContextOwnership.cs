@@ -1,11 +1,11 @@
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-/// <summary>Specifies whether a context belongs to the scope of a request. Any other context might be in use on another thread.</summary>
+/// <summary>Specifies whether a context belongs to the scope of a request. Only such a context is known not to be in use on another thread.</summary>
 internal enum ContextOwnership
 {
     Other,
 
-    /// <summary>The scope gets its context from a factory method of the application, and might have got this one.</summary>
+    /// <summary>The context's changes might be the request's, but it might also be in use on another thread.</summary>
     Possible,
 
     Scope,

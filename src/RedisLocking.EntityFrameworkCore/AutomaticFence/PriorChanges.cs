@@ -4,24 +4,32 @@ using Microsoft.EntityFrameworkCore.Update;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-/// <summary>Represents the changes that were already unsaved before a <c>RunWithFenceAsync</c> call, and so weren't made under its lease.</summary>
+/// <summary>Represents the changes that were already unsaved before a locked call, and so weren't made under its lease.</summary>
 /// <remarks>The values are copied, because the call can change the same entity again. A change that can't be compared is attributed to the call.</remarks>
 internal sealed class PriorChanges
 {
+    private readonly DbContext _context;
     private readonly List<Change> _changes;
 
     /// <param name="context">The context, which might be in use on another thread.</param>
     /// <param name="changedEntity">An entity that the call has already changed, or null.</param>
-    public PriorChanges(DbContext context, object? changedEntity) => _changes = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context)
-        .Where(entry => EntryReader.HasChanges(entry) && EntryReader.IsComparable(entry))
-        .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
-        .Select(entry => new Change(entry)));
+    public PriorChanges(DbContext context, object? changedEntity)
+    {
+        _context = context;
+        _changes = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context)
+            .Where(entry => EntryReader.HasChanges(entry) && EntryReader.IsComparable(entry))
+            .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
+            .Select(entry => new Change(entry)));
+    }
 
     /// <summary>Gets a value indicating whether the call was already running when the changes were read, so that it might have made some of them.</summary>
     public bool IsUncertain { get; init; }
 
     /// <summary>Returns the entities that the call hasn't changed again.</summary>
     public HashSet<object> FindUntouched() => EntryReader.FindEntities(() => _changes.Where(change => change.IsUntouched()).Select(change => change.Entry));
+
+    /// <summary>Determines whether the context has any other unsaved change to a property.</summary>
+    public bool HasLaterChanges() => !EntryReader.FindUnsaved(_context).IsSubsetOf(FindUntouched());
 
     private sealed class Change(IUpdateEntry entry)
     {

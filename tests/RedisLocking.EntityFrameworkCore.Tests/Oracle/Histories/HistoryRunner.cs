@@ -153,9 +153,7 @@ internal sealed class HistoryRunner : IAsyncDisposable
                     db.Update(entity);
             }
 
-            if (step.Style == LockStyle.LockedWithLateSave)
-                await db.Pages.AnyAsync();
-            else
+            if (step.Style != LockStyle.LockedWithLateSave)
                 written = await db.SaveChangesAsync();
         }
     }
