@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -13,17 +15,22 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 internal static class JsonValues
 {
-    /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
+    /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON, or wouldn't be read back whole.</exception>
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
     {
-        var type = GetTypeInfo<T>(options);
-        var resolver = VersionPropertyResolver.GetOrCreate(type);
-        var versionName = resolver.Find(value)?.JsonName;
+        var resolver = VersionPropertyResolver.GetOrCreate(GetTypeInfo<T>(options));
+        var versionProperty = resolver.Find(value);
         var isOnDeclaredType = resolver.DeclaredJsonName is not null;
-        var bytes = versionName is not null
+        var type = GetTypeInfo<T>(RestoringOptions.GetOrCreate(options));
+        var bytes = versionProperty?.JsonName is { } versionName
             ? WriteWithoutVersion(value, type, versionName, isOnDeclaredType)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
         ThrowIfTooLarge(key, bytes.Length);
+
+        // A converter writes a number, a string or a similar value as a whole.
+        var hasMembers = type.Kind != JsonTypeInfoKind.None || typeof(T) == typeof(object) || Nullable.GetUnderlyingType(typeof(T)) is not null;
+        if (value is not null && hasMembers)
+            ThrowIfNotReadBack(key, value, bytes, versionProperty?.GetVersion(value) ?? 0, options.GetTypeInfo(typeof(T)));
         return bytes;
     }
 
@@ -32,7 +39,7 @@ internal static class JsonValues
         var type = GetTypeInfo<T>(options);
         try
         {
-            return CreateEntry(entry, DeserializeWithVersion(entry, type, options));
+            return CreateEntry(entry, (T)DeserializeWithVersion(entry.Value.Span, entry.Version, type)!);
         }
         catch (JsonException exception)
         {
@@ -107,29 +114,68 @@ internal static class JsonValues
         }
     }
 
-    private static T DeserializeWithVersion<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)
+    private static void ThrowIfNotReadBack(string key, object value, byte[] json, long version, JsonTypeInfo declaredType)
+    {
+        // A value that is written as an interface, a base class or object can be read as its own type.
+        var isWrittenAsBaseType = declaredType.Type == typeof(object) || declaredType is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
+        var type = isWrittenAsBaseType && declaredType.Options.TryGetTypeInfo(value.GetType(), out var runtimeType) ? runtimeType : declaredType;
+
+        var finder = new LostMemberFinder(RestoringOptions.GetOrCreate(type.Options));
+        string? path;
+        try
+        {
+            path = finder.Find(value, DeserializeWithVersion(json, version, type), type.Type);
+        }
+        catch (NotSupportedException) when (value is IEnumerable items && type.Kind != JsonTypeInfoKind.Object && !type.CanCreateCollection())
+        {
+            path = finder.FindInUnreadableCollection(items, JsonElement.Parse(json));
+        }
+        catch (Exception failure) when (failure is JsonException or NotSupportedException or InvalidOperationException)
+        {
+            var message = $"The value of '{Printable.Escape(key)}' cannot be written, because it cannot be read back as {type.Type.Name}: {failure.Message}";
+            throw new ArgumentException(message, nameof(value), failure);
+        }
+
+        if (path is not null)
+        {
+            throw new ArgumentException(
+                $"The value of '{Printable.Escape(key)}' cannot be written, because {value.GetType().Name}{path} would not be read back as it is. "
+                + "Give a property a setter, which can be private, or a constructor parameter. Apply [JsonInclude] to a field, and [JsonDerivedType] "
+                + "to a base type. If the member need not be stored, apply [JsonIgnore].",
+                nameof(value));
+        }
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "The second attempt throws if the value is unreadable.")]
+    private static object? DeserializeWithVersion(ReadOnlySpan<byte> json, long version, JsonTypeInfo type)
     {
         var resolver = VersionPropertyResolver.GetOrCreate(type);
-        var value = Deserialize(entry, type, resolver.DeclaredJsonName, options);
-        if (resolver.Find(value) is not { } property)
-            return value;
+        object? value;
+        try
+        {
+            value = Deserialize(json, version, RestoringOptions.GetOrCreate(type.Options).GetTypeInfo(type.Type), resolver.DeclaredJsonName);
+        }
+        catch (Exception)
+        {
+            // Versions up to 0.13.0 stored members that they never read, so a member's JSON might not fit its type or its setter.
+            value = Deserialize(json, version, type, resolver.DeclaredJsonName);
+        }
 
-        object boxed = value!;
-        if (property.GetVersion(boxed) != entry.Version)
-            property.SetVersion(boxed, entry.Version);
-        return (T)boxed;
+        if (resolver.Find(value) is { } property && property.GetVersion(value!) != version)
+            property.SetVersion(value!, version);
+        return value;
     }
 
     // The version is added to the JSON so that it reaches constructor parameters and required properties.
-    private static T Deserialize<T>(StoredEntry entry, JsonTypeInfo<T> type, string? versionName, JsonSerializerOptions options)
+    private static object? Deserialize(ReadOnlySpan<byte> json, long version, JsonTypeInfo type, string? versionName)
     {
-        if (versionName is not null && JsonNode.Parse(entry.Value.Span, CreateNodeOptions(options)) is JsonObject json)
+        if (versionName is not null && JsonNode.Parse(json, CreateNodeOptions(type.Options)) is JsonObject node)
         {
-            json[versionName] = entry.Version;
-            return json.Deserialize(type)!;
+            node[versionName] = version;
+            return node.Deserialize(type);
         }
 
-        return JsonSerializer.Deserialize(entry.Value.Span, type)!;
+        return JsonSerializer.Deserialize(json, type);
     }
 
     private static byte[] WriteWithoutVersion<T>(T value, JsonTypeInfo<T> type, string versionName, bool isOnDeclaredType)

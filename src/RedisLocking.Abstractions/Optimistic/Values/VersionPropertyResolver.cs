@@ -92,7 +92,7 @@ internal sealed class VersionPropertyResolver
         var serializesRuntimeType = contract.Type == typeof(object) || contract.PolymorphismOptions is not null;
         if (serializesRuntimeType && contract.Options.TryGetTypeInfo(runtimeType, out var runtimeContract))
             contract = runtimeContract;
-        var jsonProperty = contract.Properties.FirstOrDefault(candidate => candidate.Get is not null && GetMemberName(candidate) == property.Name);
+        var jsonProperty = contract.Properties.FirstOrDefault(candidate => candidate.Get is not null && candidate.GetMemberName() == property.Name);
         return jsonProperty?.Name;
     }
 
@@ -131,9 +131,7 @@ internal sealed class VersionPropertyResolver
 
     private static bool IsInitOnly(MethodInfo setMethod) => setMethod.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit));
 
-    private static string GetMemberName(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
-
-    private static string GetDisplayName(Type type, JsonPropertyInfo property) => $"{type.Name}.{GetMemberName(property)}";
+    private static string GetDisplayName(Type type, JsonPropertyInfo property) => $"{type.Name}.{property.GetMemberName()}";
 
     private static void ThrowIfMultiple(Type type, int count)
     {
