@@ -39,6 +39,29 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         await StockShouldBeAsync(99);
     }
 
+    [Fact]
+    public async Task Locked_endpoint_returns_409_if_an_entity_from_its_middleware_is_outdated()
+    {
+        Product product = null!;
+
+        var status = await PostAsync(
+            async db =>
+            {
+                product.Stock -= 10;
+                await db.SaveChangesAsync();
+                return Results.Ok();
+            },
+            async (context, next) =>
+            {
+                product = await context.RequestServices.GetRequiredService<ShopDb>().Products.SingleAsync(row => row.Id == Id);
+                await BuyAsync(DisposeAfterTest(Database.NewShop()));
+                await next(context);
+            });
+
+        status.ShouldBe(HttpStatusCode.Conflict);
+        await StockShouldBeAsync(99);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
