@@ -51,6 +51,21 @@ public sealed class FormFieldTests
         (await PostAsync(app, "coupon", "Order=7&Coupon=").GetStatusAsync()).ShouldBe(409);
     }
 
+    [Fact]
+    public async Task Request_that_loses_a_lock_while_it_waits_for_a_later_one_receives_409()
+    {
+        await using var app = await StartAsync();
+        await using var held = await SeparateAsyncFlow.RunAsync(() => app.Locks.Mutex("coupon:").AcquireAsync(TimeSpan.Zero).AsTask());
+
+        var response = PostAsync(app, "coupon", "Order=7&Coupon=");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the request waits");
+        app.Locks.Lose("order:7");
+        await held.ReleaseAsync();
+
+        (await response.GetStatusAsync()).ShouldBe(409);
+        app.Locks.Released.ShouldBe(app.Locks.Acquired.Count);
+    }
+
     private static Task<TestApp> StartAsync() =>
         TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<FormsController>(services));
 

@@ -1,5 +1,6 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
@@ -122,6 +123,23 @@ public sealed class NestedSendTests : IAsyncDisposable
         await _app.ShouldBeFreeAsync("order:1");
     }
 
+    [Fact]
+    public async Task ShareHeld_request_does_not_start_if_the_shared_lease_is_lost_while_it_waits()
+    {
+        _app.Handle<WaitForStock, string>(_ => throw new InvalidOperationException("The handler ran."));
+        var stock = await SeparateAsyncFlow.RunAsync(() => _app.Locks.Mutex("stock:7").AcquireAsync(TimeSpan.Zero).AsTask());
+
+        await Should.ThrowAsync<LockLostException>(async () => await _app.Locks.Mutex("order:1").RunAsync(async (_, _) =>
+        {
+            var nested = _app.Sender.Send(new WaitForStock(1, 7), CancellationToken.None);
+            await _app.Get<ILockAdministration>().ForceReleaseAsync("order:1", CancellationToken.None);
+            await stock.ReleaseAsync();
+            await nested;
+        }));
+
+        await _app.ShouldBeFreeAsync("stock:7");
+    }
+
     private string DescribeLeases() =>
         _app.Accessor.Lease!.Name + (_app.Accessor.Lease.Name == "stock:7" ? $", with {_app.Accessor.Find("order:1")?.Name}" : "");
 
@@ -145,4 +163,7 @@ public sealed class NestedSendTests : IAsyncDisposable
 
     [Locked("stock:{Article}", "order:{Id}", ShareHeld = true)]
     private sealed record PayFromStock(int Id, int Article) : IRequest<string>;
+
+    [Locked("stock:{Article}", "order:{Id}", ShareHeld = true, WaitMilliseconds = -1)]
+    private sealed record WaitForStock(int Id, int Article) : IRequest<string>;
 }
