@@ -42,9 +42,8 @@ public sealed class EndpointTests
         new Application(Pipeline: Locked) { Builder = "builder.AddRedisLocks();", Provider = Application.OnlyProvider }.ShouldBeLockedAsync();
 
     [Fact]
-    public Task In_memory_locks_that_replace_Redis_in_Production_protect_an_endpoint_and_log_a_warning() =>
-        new Application(".AddInMemoryLocking()", Locked)
-            .ShouldBeLockedAndLogAsync(60, "AddInMemoryLocking has replaced it in the Production environment");
+    public Task Startup_fails_if_in_memory_locks_replace_Redis_in_Production() =>
+        new Application(".AddInMemoryLocking()", Locked).ShouldNotStartAsync("Call AddInMemoryLocking only in Development");
 
     [Fact]
     public Task Startup_error_includes_the_missing_AspNetCore_package() =>
