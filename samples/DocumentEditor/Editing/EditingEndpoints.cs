@@ -70,8 +70,7 @@ public static class EditingEndpoints
             throw;
         }
 
-        if (!request.Close)
-            await TryDetachAsync(lease);
+        await TryDetachAsync(lease);
         return Results.NoContent();
     }
 
@@ -100,6 +99,11 @@ public static class EditingEndpoints
         int id, ClaimsPrincipal user, ILockProvider locks, ILockAdministration administration, IDocumentStore documents, EditorView editors,
         IOptions<EditorOptions> options, CancellationToken ct)
     {
+        // Read the document first, so that the current edit isn't lost if the database is unavailable.
+        var document = await documents.FindAsync(id);
+        if (document is null)
+            return Results.NotFound();
+
         var forced = await administration.ForceReleaseAsync(DocumentLock.Name(id), ct);
         if (forced is not null)
             await documents.EvictAsync(forced);

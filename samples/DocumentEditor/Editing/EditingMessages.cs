@@ -11,5 +11,5 @@ public sealed record EditStarted(LeaseHandle Handle, string Text, int HeartbeatM
 /// <summary>The body of a heartbeat or cancel request.</summary>
 public sealed record EditRequest(LeaseHandle? Handle);
 
-/// <summary>The body of a save request. The edit continues after the save unless <c>Close</c> is true.</summary>
-public sealed record SaveRequest(LeaseHandle? Handle, string? Text, bool Close);
+/// <summary>The body of a save request. The edit continues after the save.</summary>
+public sealed record SaveRequest(LeaseHandle? Handle, string? Text);

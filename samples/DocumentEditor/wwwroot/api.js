@@ -1,27 +1,50 @@
-// Asks the servers, and finds words for their answers.
+// Calls the server, and describes its responses.
 
-/** Resolves with any answer of a server; rejects when there is none within the time. */
-export async function ask(method, path, body, milliseconds = 20_000) {
-  const response = await fetch(path, {
-    method,
-    headers: body ? { "Content-Type": "application/json" } : {},
-    body: body && JSON.stringify(body),
-    cache: "no-store",
-    signal: AbortSignal.timeout(milliseconds),
-  });
-  const isJson = response.headers.get("Content-Type")?.includes("json");
-  return { ok: response.ok, status: response.status, answer: isJson ? await response.json() : null };
+export const pollMilliseconds = 3_000;
+const readTimeoutMilliseconds = 5_000;
+
+/** Sends a request. If the server doesn't respond in time, the result has the status 0. */
+export async function send(method, path, { body, keepalive = false, timeoutMilliseconds = 20_000 } = {}) {
+  try {
+    const response = await fetch(path, {
+      method,
+      headers: body ? { "Content-Type": "application/json" } : {},
+      body: body && JSON.stringify(body),
+      keepalive,
+      cache: "no-store",
+      signal: AbortSignal.timeout(timeoutMilliseconds),
+    });
+    const isJson = response.headers.get("Content-Type")?.includes("json");
+    return { ok: response.ok, status: response.status, body: isJson ? await response.json() : null };
+  } catch {
+    return { ok: false, status: 0, body: null };
+  }
 }
 
-/** The sentence of a refusal, as the server put it. */
-export function reason(response) {
+export const read = path => send("GET", path, { timeoutMilliseconds: readTimeoutMilliseconds });
+
+export const isOutage = response => response.status === 0 || response.status >= 500;
+
+/** Returns the message for a failed action. */
+export function describeFailure(response) {
+  if (response.status === 0) return "The server didn't respond, so the result is unknown. Try again in a moment.";
   if (response.status === 401) return "Sign in first, using the form at the top of the page.";
-  return response.answer?.detail ?? response.answer?.title ?? `The server returned status ${response.status}.`;
+  return response.body?.detail ?? response.body?.title ?? `The server returned status ${response.status}.`;
 }
 
-export const noAnswer = "The server didn't respond, so the result is unknown. Try again in a moment.";
+/** Returns the message for a failed read, which the page retries automatically. */
+export function describeReadFailure(response) {
+  return isOutage(response) ? "The server is unavailable, so this page might be out of date." : describeFailure(response);
+}
 
-/** "being edited by ann, for 3 minutes"; empty when nobody is. */
+/** Sets the text only if it differs, because a screen reader would otherwise read it again. */
+export function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+export const delay = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
+
+/** Returns a text such as "being edited by ann, for 3 minutes", or an empty string if the document is free. */
 export function editedBy(editor, me) {
   if (!editor) return "";
   const who = editor.name === null ? "another user" : editor.name === me ? `${editor.name} (you, in another window)` : editor.name;

@@ -1,180 +1,210 @@
-import { ask, editedBy, noAnswer, reason } from "./api.js";
-import { signedIn } from "./user.js";
+// The page of one document. Every message is derived from the state below, so that it disappears when it's no longer true.
+import { delay, describeFailure, describeReadFailure, editedBy, isOutage, pollMilliseconds, read, send, setText } from "./api.js";
+import { Edit, signedOutMessage } from "./edit.js";
+import { onSignOutInOtherTab } from "./tabs.js";
+import { createAccount } from "./user.js";
 
 const path = `/api/documents/${location.pathname.split("/").pop()}`;
-const lookEvery = 3_000;
-const unheard = "The server is unavailable. If this continues, your editing session will expire, but your text will remain on this page.";
+const disconnectedMessage = "The server is unavailable. If this continues, your editing session will expire, but your text will remain on this page.";
+const notReleasedMessage = "The server didn't confirm that the document was released. It becomes free when your edit expires.";
 const page = Object.fromEntries([...document.querySelectorAll("[id]")].map(element => [element.id, element]));
 
-let user = { name: null, isAdministrator: false };
-let shown = null; // The document as it was last read.
-let edit = null; // This page's edit: { handle, heartbeat, saved, hasEnded }. The handle is nowhere but here.
+let stored = null; // The document as it was last read.
+let failedRead = null; // The response to the last read, if it failed.
+let failedAction = null; // The status and message of the user's last action, if it failed.
+let edit = null;
+let keptText = ""; // The unsaved text of previous edits.
+let readCount = 0;
+let actions = Promise.resolve();
 
-function say(sentence) {
-  if (page.banner.textContent !== sentence) page.banner.textContent = sentence; // Said again, it would be read out again.
-}
+const account = createAccount(page.user, {
+  onChange() {
+    failedAction = null;
+    render();
+  },
+  onFailure: showFailure,
+  beforeSignOut: () => enqueue(closeForSignOut),
+});
 
-function show() {
-  const isMine = edit !== null && !edit.hasEnded;
+const isEditing = () => edit?.isActive === true;
+const hasUnsavedDraft = () => edit !== null && page.draft.value !== edit.savedText;
+const hasUnsavedText = () => hasUnsavedDraft() || keptText !== "";
+const confirmDiscard = () => confirm("Discard your unsaved changes?");
+
+function render() {
+  const otherEditor = isEditing() || failedRead !== null ? null : stored?.editor ?? null;
+  setText(page.editor, isEditing() ? describeEdit() : editedBy(otherEditor, account.user?.name));
+  page.editor.classList.toggle("busy", otherEditor !== null);
+  setText(page.banner, describeProblems());
+
   page.editing.hidden = edit === null;
-  page.reading.hidden = isMine;
-  page.cancel.textContent = edit?.hasEnded ? "Close" : "Cancel";
-  page.edit.textContent = edit?.hasEnded ? "Edit again" : "Edit";
-  if (shown === null) return;
+  page.reading.hidden = isEditing() || stored === null;
+  page["take-over"].hidden = !account.user?.isAdministrator || otherEditor === null;
+  setText(page.cancel, isEditing() ? "Cancel" : "Close");
+  setText(page.edit, edit === null ? "Edit" : "Edit again");
+  page.kept.hidden = keptText === "";
+  setText(page["kept-text"], keptText);
+  if (stored === null) return;
 
-  const editor = isMine ? "You are editing this document." : editedBy(shown.editor, user.name);
-  if (page.editor.textContent !== editor) page.editor.textContent = editor;
-  page.editor.classList.toggle("busy", !isMine && shown.editor !== null);
-  page.title.textContent = document.title = shown.title;
-  page.stored.textContent = shown.text;
-  page["saved-by"].textContent = shown.savedBy === null ? "" : `Saved by ${shown.savedBy}.`;
-  page["take-over"].hidden = !user.isAdministrator || shown.editor === null;
+  document.title = stored.title;
+  setText(page.title, stored.title);
+  setText(page.stored, stored.text);
+  setText(page["saved-by"], stored.savedBy === null ? "" : `Saved by ${stored.savedBy}.`);
 }
 
-// Who looks on sees who edits, and what was saved.
-async function look() {
-  try {
-    const response = await ask("GET", path);
-    if (response.ok) shown = response.answer;
-    else say(reason(response));
-  } catch {
-    // Looked again in a moment. Who does something is told.
-  }
-  show();
+function describeEdit() {
+  if (edit.isSaving) return "Saving…";
+  if (hasUnsavedDraft()) return "You have unsaved changes.";
+  return edit.hasSaved ? "Saved." : "You are editing this document.";
 }
 
-async function lookOn() {
-  if (edit === null || edit.hasEnded) await look();
-  setTimeout(lookOn, lookEvery);
+function describeProblems() {
+  const messages = new Set([edit?.endMessage, failedAction?.message, describeConnection()]);
+  return [...messages].filter(Boolean).join(" ");
 }
 
-async function begin(action) {
-  await doing(async () => {
-    const response = await ask("POST", `${path}/${action}`);
-    if (!response.ok) return say(reason(response));
+function describeConnection() {
+  if (isEditing()) return edit.isConnected ? "" : disconnectedMessage;
+  if (failedRead === null) return "";
+  return failedRead.status === 404 ? "This document doesn't exist." : describeReadFailure(failedRead);
+}
 
-    const { handle, text, heartbeatMilliseconds } = response.answer;
-    keep();
-    edit = { handle, heartbeat: heartbeatMilliseconds, saved: text, hasEnded: false };
-    page.draft.value = text;
-    goOnBeating(edit);
-    show();
-    page.draft.focus();
+function showFailure(response, message = describeFailure(response)) {
+  failedAction = { status: response.status, message };
+  render();
+}
+
+async function refresh() {
+  const readNumber = ++readCount;
+  const response = await read(path);
+  if (readNumber !== readCount || isEditing()) return;
+
+  if (response.ok && isFailedActionOutdated(response.body)) failedAction = null;
+  failedRead = response.ok ? null : response;
+  if (response.ok) stored = response.body;
+  else if (response.status === 404) stored = null;
+  render();
+}
+
+function isFailedActionOutdated(current) {
+  if (failedAction === null) return false;
+  if (failedAction.status === 409) return current.editor === null || (stored?.editor && current.editor.name !== stored.editor.name);
+  const hasRecovered = failedRead !== null && isOutage(failedAction);
+  const hasExpired = failedAction.message === notReleasedMessage && current.editor === null;
+  return hasRecovered || hasExpired;
+}
+
+/** Runs an action after the previous ones have completed, so that no click is ignored and saves arrive in order. */
+function enqueue(action) {
+  actions = actions.then(() => {
+    failedAction = null;
+    render();
+    return action();
   });
-  if (edit === null || edit.hasEnded) await look();
+  return actions;
 }
 
-// What was typed into edits that have ended stays in sight, below the new one.
-function keep() {
-  if (edit?.hasEnded && page.draft.value !== edit.saved) {
-    const before = page["kept-text"].textContent;
-    page["kept-text"].textContent = before ? `${page.draft.value}\n\n* * *\n\n${before}` : page.draft.value;
-    page.kept.hidden = false;
-  }
-}
-
-// Says that this page is still there, and hears whether the edit is.
-async function beat(mine) {
-  let response = null;
-  try {
-    response = await ask("POST", `${path}/heartbeat`, { handle: mine.handle }, mine.heartbeat);
-  } catch {
-    // Nobody knows. The next one may be heard; the lease lasts for three.
+async function startEdit(action) {
+  if (isEditing()) return;
+  const response = await send("POST", `${path}/${action}`);
+  if (!response.ok) {
+    showFailure(response);
+    refresh();
+    return;
   }
 
-  if (mine !== edit || mine.hasEnded) return;
-  if (response?.status === 410) await ended(reason(response));
-  else if (!response?.ok) say(unheard);
-  else if (page.banner.textContent === unheard) say("");
+  if (hasUnsavedDraft()) keptText = [page.draft.value, keptText].filter(Boolean).join("\n\n* * *\n\n");
+
+  // Read the text back, because a text area normalizes line breaks.
+  page.draft.value = response.body.text;
+  edit = new Edit(path, response.body, page.draft.value, render);
+  failedRead = null;
+  render();
+  page.draft.focus();
 }
 
-async function goOnBeating(mine) {
-  while (mine === edit && !mine.hasEnded) {
-    await new Promise(resolve => setTimeout(resolve, mine.heartbeat));
-    if (mine === edit && !mine.hasEnded) await beat(mine);
-  }
+/** Returns whether the text was saved. */
+async function save() {
+  if (edit === null) return false;
+  const response = await edit.save(page.draft.value);
+  if (!response.ok) showFailure(response);
+  return response.ok;
 }
 
-async function ended(sentence) {
-  edit.hasEnded = true;
-  say(sentence);
-  await look();
-}
-
-async function save(close) {
-  const text = page.draft.value;
-  await doing(async () => {
-    const response = await ask("PUT", path, { handle: edit.handle, text, close });
-    if (response.status === 410) return ended(reason(response));
-    if (!response.ok) return say(reason(response));
-
-    edit.saved = text;
-    page.editor.textContent = "Saved.";
-    if (close) await leave();
-  });
+// Saving and releasing are separate requests. A save whose response is lost can then be retried, and text that is typed during the save isn't discarded.
+async function saveAndClose() {
+  const isSaved = await save();
+  if (isSaved && !hasUnsavedDraft()) await close();
 }
 
 async function cancel() {
-  if (page.draft.value !== edit.saved && !confirm("Discard your unsaved changes?")) return;
-  await doing(async () => {
-    if (!edit.hasEnded) await ask("POST", `${path}/cancel`, { handle: edit.handle });
-    await leave();
-  });
+  if (edit === null) return;
+  if (!hasUnsavedDraft() || confirmDiscard()) await close();
 }
 
-async function leave() {
+/** Returns whether the user agrees to sign out. */
+async function closeForSignOut() {
+  if (hasUnsavedText() && !confirmDiscard()) return false;
+  keptText = "";
+  if (edit !== null) await close();
+  render();
+  return true;
+}
+
+async function close() {
+  const closed = edit;
   edit = null;
-  await look();
-  page.edit.focus();
-}
-
-// One thing at a time; without an answer everything stays as it is.
-let isBusy = false;
-async function doing(action) {
-  if (isBusy) return;
-  isBusy = true;
-  say("");
-  try {
-    await action();
-  } catch {
-    say(noAnswer);
-  } finally {
-    isBusy = false;
+  if (closed.isActive && stored !== null) {
+    const savedState = closed.hasSaved && closed.savedText !== null ? { text: closed.savedText, savedBy: account.user.name } : {};
+    stored = { ...stored, ...savedState, editor: null };
   }
+  render();
+  page.edit.focus();
+
+  if (closed.isActive) {
+    const response = await closed.release();
+    if (!response.ok) showFailure(response, notReleasedMessage);
+  }
+  refresh();
 }
 
-page.edit.addEventListener("click", () => begin("edit"));
-page["take-over"].addEventListener("click", () => begin("take-over"));
-page["save-and-close"].addEventListener("click", () => save(true));
-page.cancel.addEventListener("click", cancel);
+function discardKeptText() {
+  if (!confirmDiscard()) return;
+  keptText = "";
+  render();
+  (edit === null ? page.edit : page.draft).focus();
+}
+
+page.edit.addEventListener("click", () => enqueue(() => startEdit("edit")));
+page["take-over"].addEventListener("click", () => enqueue(() => startEdit("take-over")));
+page["save-and-close"].addEventListener("click", () => enqueue(saveAndClose));
+page.cancel.addEventListener("click", () => enqueue(cancel));
+page["discard-kept"].addEventListener("click", discardKeptText);
+page.draft.addEventListener("input", render);
 page.editing.addEventListener("submit", event => {
   event.preventDefault();
-  save(false);
+  enqueue(save);
+});
+
+onSignOutInOtherTab(() => {
+  if (isEditing()) edit.release(signedOutMessage);
 });
 
 addEventListener("beforeunload", event => {
-  if (edit !== null && page.draft.value !== edit.saved) event.preventDefault();
+  if (hasUnsavedText()) event.preventDefault();
 });
 
-// Who leaves the page gives the document back now, and not when its time has run out.
+// Release the document when the user leaves, so that others don't have to wait for the lease to expire.
 addEventListener("pagehide", () => {
-  if (edit === null || edit.hasEnded) return;
-  fetch(`${path}/cancel`, {
-    method: "POST", keepalive: true, headers: { "Content-Type": "application/json" }, body: JSON.stringify({ handle: edit.handle }),
-  }).catch(() => {});
-});
-addEventListener("pageshow", event => {
-  if (event.persisted) location.reload(); // It comes back from the browser's memory with an edit that was given back.
+  if (isEditing()) edit.release("You are no longer editing this document, because you left the page. What you typed is still on this page.");
 });
 
-// A page that was asleep finds out at once how things stand.
+// The browser might have suspended the timers of a hidden page, so check immediately whether the edit is still valid.
 document.addEventListener("visibilitychange", () => {
-  if (document.visibilityState === "visible" && edit !== null && !edit.hasEnded) beat(edit);
+  if (document.visibilityState === "visible") edit?.sendHeartbeat();
 });
 
-try {
-  user = await signedIn(page.user, say);
-  await lookOn();
-} catch {
-  say(noAnswer);
+for (;;) {
+  if (!isEditing()) await Promise.all([account.refresh(), refresh()]);
+  await delay(pollMilliseconds);
 }

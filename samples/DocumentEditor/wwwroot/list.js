@@ -1,15 +1,25 @@
-import { ask, editedBy, noAnswer, reason } from "./api.js";
-import { signedIn } from "./user.js";
+import { delay, describeFailure, describeReadFailure, editedBy, pollMilliseconds, read, setText } from "./api.js";
+import { createAccount } from "./user.js";
 
 const list = document.getElementById("documents");
 const trouble = document.getElementById("trouble");
-const lookEvery = 3_000;
+let documents = [];
+let readProblem = "";
+let accountProblem = "";
 
-function complain(sentence) {
-  if (trouble.textContent !== sentence) trouble.textContent = sentence; // Said again, it would be read out again.
-}
+const account = createAccount(document.getElementById("user"), {
+  onChange() {
+    accountProblem = "";
+    renderList();
+    renderProblem();
+  },
+  onFailure(response) {
+    accountProblem = describeFailure(response);
+    renderProblem();
+  },
+});
 
-function line(found, me) {
+function createItem(found, me) {
   const link = document.createElement("a");
   link.href = `/documents/${found.id}`;
   link.textContent = found.title;
@@ -21,27 +31,26 @@ function line(found, me) {
   return item;
 }
 
-let shown = "";
-async function look(me) {
-  try {
-    const response = await ask("GET", "/api/documents");
-    complain(response.ok ? "" : reason(response));
-    const found = JSON.stringify(response.answer);
-    if (response.ok && found !== shown) {
-      const focused = document.activeElement?.getAttribute("href");
-      list.replaceChildren(...response.answer.map(one => line(one, me)));
-      if (focused) list.querySelector(`a[href="${focused}"]`)?.focus();
-      shown = found;
-    }
-  } catch {
-    complain(noAnswer);
-  }
-  setTimeout(look, lookEvery, me);
+function renderList() {
+  const focused = document.activeElement?.getAttribute("href");
+  list.replaceChildren(...documents.map(found => createItem(found, account.user?.name)));
+  if (focused) list.querySelector(`a[href="${focused}"]`)?.focus();
 }
 
-try {
-  const user = await signedIn(document.getElementById("user"), complain);
-  await look(user.name);
-} catch {
-  complain(noAnswer);
+function renderProblem() {
+  setText(trouble, readProblem || accountProblem);
+}
+
+async function refresh() {
+  const response = await read("/api/documents");
+  readProblem = response.ok ? "" : describeReadFailure(response);
+  renderProblem();
+  if (!response.ok || JSON.stringify(response.body) === JSON.stringify(documents)) return;
+  documents = response.body;
+  renderList();
+}
+
+for (;;) {
+  await Promise.all([account.refresh(), refresh()]);
+  await delay(pollMilliseconds);
 }

@@ -25,7 +25,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
             (await site.Database.ReadTextAsync(document)).ShouldBe("<b>what Ann typed</b>");
             await ann.WaitForHeartbeatsAsync(1); // The edit continues after the save.
             await ann.Draft.FillAsync("<b>what Ann typed then</b>");
-            (await ann.SaveAsync("Save and close")).ShouldBe(204);
+            await ann.CloseAsync("Save and close");
         }
         finally
         {
@@ -51,10 +51,10 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(bob.Draft).ToBeHiddenAsync();
         await Expect(bob.FindButton("Take over")).ToBeHiddenAsync(); // Bob isn't an administrator.
 
-        await ann.ClickAsync("Cancel");
+        await ann.CloseAsync("Cancel");
         await Expect(ann.Draft).ToBeHiddenAsync();
-        await bob.EditAsync();
         await Expect(bob.Banner).ToBeEmptyAsync();
+        await bob.EditAsync();
     }
 
     [Fact]
@@ -78,10 +78,15 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(ann.Stored).ToHaveTextAsync("what the administrator typed");
         (await site.Database.ReadTextAsync(document)).ShouldBe("what the administrator typed");
 
-        (await root.SaveAsync("Save and close")).ShouldBe(204);
+        await root.CloseAsync("Save and close");
         await ann.ClickAsync("Edit again");
         await Expect(ann.Draft).ToHaveValueAsync("what the administrator typed");
         await Expect(ann.KeptText).ToHaveTextAsync("what Ann typed");
+
+        (await ann.RespondToDialogAsync(() => ann.Page.EvaluateAsync("() => location.reload()"), accept: false)).ShouldBe("beforeunload");
+        await Expect(ann.KeptText).ToHaveTextAsync("what Ann typed");
+        await ann.RespondToDialogAsync(() => ann.ClickAsync("Discard this text"), accept: true);
+        await Expect(ann.KeptText).ToBeHiddenAsync();
     }
 
     [Fact]
@@ -98,7 +103,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(bob.EditorStatus).ToBeEmptyAsync(); // Ann's lease has expired.
         await bob.EditAsync();
         await bob.Draft.FillAsync("what Bob typed");
-        (await bob.SaveAsync("Save and close")).ShouldBe(204);
+        await bob.CloseAsync("Save and close");
 
         (await ann.SaveAsync()).ShouldBe(410);
         await Expect(ann.Banner).ToContainTextAsync("You are no longer editing");

@@ -85,10 +85,25 @@ public sealed class EditingRequestTests : IAsyncLifetime
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
-        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true }))
-            .ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text" })).ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.Conflict);
-        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true })).ShouldBe(HttpStatusCode.NoContent);
+        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text" })).ShouldBe(HttpStatusCode.NoContent);
+        (await api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/cancel", new { handle })).ShouldBe(HttpStatusCode.NoContent);
         (await api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.OK);
+    }
+
+    [Fact]
+    public async Task Takeover_leaves_the_current_edit_valid_when_the_database_is_unavailable()
+    {
+        var documents = Substitute.For<IDocumentStore>();
+        documents.OpenAsync(1, Arg.Any<ILockLease>()).Returns(Document.Examples[0]);
+        await using var api = new EditorApi(documents);
+        var handle = await api.EditAsync("ann", 1);
+        documents.FindAsync(1).ThrowsAsync(new TimeoutException());
+        documents.EvictAsync(Arg.Any<ForcedRelease>()).ThrowsAsync(new TimeoutException());
+
+        (await api.GetStatusAsync("admin", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.ServiceUnavailable);
+
+        (await api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle })).ShouldBe(HttpStatusCode.NoContent);
     }
 }

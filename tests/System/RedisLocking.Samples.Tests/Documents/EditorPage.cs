@@ -26,6 +26,8 @@ internal sealed class EditorPage : IAsyncDisposable
         };
     }
 
+    public IPage Page => _page;
+
     public ILocator Draft => _page.GetByLabel("Your text");
 
     public ILocator Stored => _page.Locator("#stored");
@@ -49,6 +51,52 @@ internal sealed class EditorPage : IAsyncDisposable
         return page;
     }
 
+    /// <summary>Opens the list of documents in another tab, which shares the cookie.</summary>
+    public async Task<IPage> OpenListTabAsync()
+    {
+        var tab = await _context.NewPageAsync();
+        await tab.GotoAsync("/");
+        return tab;
+    }
+
+    /// <summary>Runs an action that opens a dialog, responds to the dialog, and returns its type.</summary>
+    public async Task<string> RespondToDialogAsync(Func<Task> action, bool accept)
+    {
+        var opened = new TaskCompletionSource<IDialog>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _page.Dialog += OnDialog;
+        var running = action();
+        var dialog = await opened.Task.WithTestTimeout();
+        _page.Dialog -= OnDialog;
+        await (accept ? dialog.AcceptAsync() : dialog.DismissAsync());
+        await running;
+        return dialog.Type;
+
+        void OnDialog(object? sender, IDialog shown) => opened.TrySetResult(shown);
+    }
+
+    /// <summary>Passes each further save request to a handler.</summary>
+    public Task InterceptSavesAsync(Func<IRoute, Task> handler) =>
+        _page.RouteAsync("**/api/documents/*", route => route.Request.Method == "PUT" ? handler(route) : route.FallbackAsync());
+
+    /// <summary>Delays all saves until the returned source is completed.</summary>
+    public async Task<TaskCompletionSource> DelaySavesAsync()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await InterceptSavesAsync(async route =>
+        {
+            await gate.Task;
+            await route.ContinueAsync();
+        });
+        return gate;
+    }
+
+    /// <summary>Clicks a button that closes the editor, and waits until the document is released.</summary>
+    public async Task CloseAsync(string button)
+    {
+        var response = await _page.RunAndWaitForResponseAsync(() => ClickAsync(button), "**/cancel");
+        response.Status.ShouldBe(204);
+    }
+
     public ILocator FindButton(string name) => _page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     public Task ClickAsync(string button) => FindButton(button).ClickAsync();
@@ -59,10 +107,10 @@ internal sealed class EditorPage : IAsyncDisposable
         await Expect(Draft).ToBeFocusedAsync();
     }
 
-    /// <summary>Clicks a save button and returns the status code of the response.</summary>
-    public async Task<int> SaveAsync(string button = "Save")
+    /// <summary>Clicks Save and returns the status code of the response.</summary>
+    public async Task<int> SaveAsync()
     {
-        var response = await _page.RunAndWaitForResponseAsync(() => ClickAsync(button), response => response.Request.Method == "PUT");
+        var response = await _page.RunAndWaitForResponseAsync(() => ClickAsync("Save"), response => response.Request.Method == "PUT");
         return response.Status;
     }
 
