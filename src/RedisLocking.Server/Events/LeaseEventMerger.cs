@@ -17,15 +17,19 @@ namespace RedisLocking.Server.Events;
 /// the message contains the fencing token and the wait time.
 /// </item>
 /// <item>The first poll tracks all leases that it finds, even recently acquired ones, but reports an acquisition only if its message arrives.</item>
+/// <item>An event that no message reported is marked as inferred, and an inferred end is never reported as a release.</item>
 /// </list>
 /// </remarks>
-internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, Action<LockEvent> publish)
+internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, InferredEndBuffer output)
 {
     /// <summary>The time that is allowed for the delivery of a message.</summary>
     public static readonly TimeSpan MaxMessageDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>The minimum time for which an ended lease is remembered.</summary>
     private static readonly TimeSpan EndRetention = TimeSpan.FromSeconds(10);
+
+    /// <summary>The maximum time between the last poll that found an application's lease and its expiration, for it to be reported as expired.</summary>
+    private static readonly TimeSpan MaxUnobservedTime = TimeSpan.FromSeconds(2);
 
     /// <summary>The maximum number of tracked leases. At the limit, all leases are discarded, and the next poll starts over.</summary>
     public const int MaxTrackedLeases = 50_000;
@@ -49,19 +53,15 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
                     break;
 
                 case LockEventType.Forced:
-                    EndForced(lockEvent);
-                    publish(lockEvent);
+                    ApplyForcedRelease(lockEvent);
                     break;
 
                 case LockEventType.Released or LockEventType.Expired when lockEvent.LeaseId is { } id:
-                    if (_endTimesByLeaseId.Contains(id))
-                        break;
-                    MarkEnded(id, lockEvent.Name, lockEvent.At);
-                    publish(lockEvent);
+                    ApplyEnd(lockEvent, id);
                     break;
 
                 default:
-                    publish(lockEvent);
+                    output.Publish(lockEvent);
                     break;
             }
         }
@@ -112,6 +112,13 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         }
     }
 
+    /// <inheritdoc cref="InferredEndBuffer.PublishDue()"/>
+    public void PublishDue()
+    {
+        lock (_gate)
+            output.PublishDue();
+    }
+
     public KnownLease? Find(string id)
     {
         lock (_gate)
@@ -131,8 +138,20 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         else if (!known.IsReported)
         {
             known.IsReported = true;
-            publish(acquisition);
+            output.Publish(acquisition);
         }
+    }
+
+    private void ApplyEnd(LockEvent end, string id)
+    {
+        if (_endTimesByLeaseId.Contains(id))
+        {
+            output.TryReplace(end, inferred => inferred.LeaseId == id);
+            return;
+        }
+
+        MarkEnded(id, end.Name, end.At);
+        output.Publish(end);
     }
 
     private void ApplyHolder(LockInfo info, LockHolder holder, DateTimeOffset now)
@@ -147,7 +166,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         var isMessagePending = _hasPolled && holder.Since > now - MaxMessageDelay;
         if (hasEnded || isMessagePending)
             return;
-        var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner);
+        var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner) { Inferred = true };
         if (_hasPolled)
         {
             StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn, EstimateAcquisitionTime(info.Name.Value, holder, now));
@@ -182,7 +201,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         // Messages can arrive out of order. If a newer lease is already known, this lease is the outdated one.
         if (Array.Exists(previousLeases, other => other.Token > acquisition.Token))
         {
-            publish(acquisition);
+            output.Publish(acquisition);
             lossDetector.RecordMissing(lease);
             return;
         }
@@ -192,7 +211,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
 
         var reportedEvent = IsHandoff(acquisition) ? acquisition with { Type = LockEventType.HandedOff } : acquisition;
         Track(lease);
-        publish(reportedEvent with { At = acquiredAt });
+        output.Publish(reportedEvent with { At = acquiredAt });
     }
 
     /// <summary>Determines whether a previous lease of the lock ended while the caller was waiting.</summary>
@@ -215,12 +234,26 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
     {
         MarkEnded(known.Id, known.Name, now);
         lossDetector.RecordMissing(known);
-        var type = known.ExpiresAt <= now ? LockEventType.Expired : LockEventType.Released;
-        publish(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
+        var type = HasExpired(known, now) ? LockEventType.Expired : LockEventType.Ended;
+        var end = new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token) { Inferred = true };
+
+        // Only a detached lease can be released through the service, which sends a message.
+        if (LeaseKind.IsDetached(known.Id))
+            output.Delay(end);
+        else
+            output.Publish(end);
     }
 
-    /// <summary>Marks the leases of a force-released lock as ended.</summary>
-    private void EndForced(LockEvent forced)
+    private bool HasExpired(KnownLease known, DateTimeOffset now)
+    {
+        // An application releases its lease without a message, so an expiration is likely only if a poll found the lease shortly before it.
+        var wasAcquiredThroughService = known.Token is not null;
+        var wasFoundNearExpiration = known.ExpiresAt - _previousPollStartedAt <= MaxUnobservedTime;
+        return known.ExpiresAt <= now && (wasAcquiredThroughService || wasFoundNearExpiration);
+    }
+
+    /// <summary>Marks the leases of a force-released lock as ended, and reports the forced release.</summary>
+    private void ApplyForcedRelease(LockEvent forced)
     {
         foreach (var known in leases.GetByName(forced.Name))
         {
@@ -233,6 +266,9 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         }
 
         _lastEndTimesByName.Set(forced.Name, forced.At);
+        var isReplaced = output.TryReplace(forced, inferred => inferred.Token is null || inferred.Token < forced.Token);
+        if (!isReplaced)
+            output.Publish(forced);
     }
 
     private void MarkEnded(string id, string name, DateTimeOffset now)

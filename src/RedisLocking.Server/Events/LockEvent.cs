@@ -20,6 +20,16 @@ internal sealed record LockEvent(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? By { get; init; }
 
+    /// <summary>Whether the service derived the event from the state of the store, in which case its time is an estimate. Omitted if false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Inferred { get; init; }
+
+    // This isn't a separate event type, because an instance of version 0.13.0 discards a whole batch of events if it contains an unknown type.
+
+    /// <summary>Whether the wait of a <c>refused</c> request was canceled, usually because its client disconnected. Omitted if false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Canceled { get; init; }
+
     /// <summary>Gets a value indicating whether the lock can have only one holder.</summary>
     [JsonIgnore]
     public bool IsExclusive => Form is LockForm.Mutex or LockForm.Write or LockForm.Election;
@@ -37,7 +47,7 @@ internal enum LockEventType
     [JsonStringEnumMemberName("handed-off")]
     HandedOff,
 
-    /// <summary>A lease was released.</summary>
+    /// <summary>A client of the service released a lease.</summary>
     [JsonStringEnumMemberName("released")]
     Released,
 
@@ -49,7 +59,11 @@ internal enum LockEventType
     [JsonStringEnumMemberName("forced")]
     Forced,
 
-    /// <summary>A caller failed to acquire the lock within its wait time.</summary>
+    /// <summary>A caller failed to acquire the lock before its wait timed out or was canceled.</summary>
     [JsonStringEnumMemberName("refused")]
     Refused,
+
+    /// <summary>A lease no longer exists, and the cause is unknown. An application might have released it, or the store might have lost it.</summary>
+    [JsonStringEnumMemberName("ended")]
+    Ended,
 }

@@ -13,14 +13,15 @@ internal sealed class LockEvents
     private readonly LossDetector _lossDetector;
     private readonly HoldTimeRecorder _holdTimes;
 
-    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lossDetector, LockMetrics metrics)
+    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lossDetector, LockMetrics metrics, TimeProvider time)
     {
         ILockObserver[] observerArray = [.. observers];
-        _merger = new LeaseEventMerger(new KnownLeaseIndex(metrics), lossDetector, lockEvent =>
+        var output = new InferredEndBuffer(time, lockEvent =>
         {
             foreach (var observer in observerArray)
                 observer.Observe(lockEvent);
         });
+        _merger = new LeaseEventMerger(new KnownLeaseIndex(metrics), lossDetector, output);
         _replicas = replicas;
         _lossDetector = lossDetector;
         _holdTimes = new HoldTimeRecorder(metrics);
@@ -51,6 +52,9 @@ internal sealed class LockEvents
 
     /// <inheritdoc cref="LeaseEventMerger.StopPolling"/>
     public void StopPolling(IReadOnlyList<LockInfo> polledLocks) => _merger.StopPolling(polledLocks);
+
+    /// <inheritdoc cref="LeaseEventMerger.PublishDue"/>
+    public void PublishDue() => _merger.PublishDue();
 
     // The metrics need every message, even one that the observers don't receive because the end of the lease was already reported.
     private void Apply(LockEvent lockEvent)

@@ -47,7 +47,7 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
                 Remove(lockEvent.Name);
                 break;
 
-            case LockEventType.Released or LockEventType.Expired:
+            case LockEventType.Released or LockEventType.Expired or LockEventType.Ended:
                 RemoveHolder(lockEvent.Name);
                 break;
         }

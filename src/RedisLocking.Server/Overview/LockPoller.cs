@@ -4,7 +4,7 @@ using RedisLocking.Server.Events;
 namespace RedisLocking.Server.Overview;
 
 /// <summary>Polls all locks to report expired leases and locks that were acquired without this service.</summary>
-internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider time, ILogger<LockPoller> logger) : BackgroundService
+internal sealed class LockPoller(LockSurvey survey, LockEvents events, EventFeed feed, TimeProvider time, ILogger<LockPoller> logger) : BackgroundService
 {
     private static readonly TimeSpan ActiveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
@@ -17,6 +17,7 @@ internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider
         DateTimeOffset? lastPoll = null;
         do
         {
+            events.PublishDue();
             var isDue = feed.HasSubscribers || lastPoll is null || time.GetUtcNow() - lastPoll >= IdleInterval;
             if (!isDue)
                 continue;

@@ -75,7 +75,7 @@ public sealed class EventTests(RedisServerFixture redis)
         var nextEvent = events.NextAsync(1);
         var reportedName = await AcquireUntilReportedAsync().WithTestTimeout();
 
-        (await nextEvent).ShouldBe([$"released {reportedName}"]);
+        (await nextEvent).ShouldBe([$"ended {reportedName}"]);
 
         // Acquires and releases new locks until the stream reports an acquisition, and returns the name of that lock.
         async Task<string> AcquireUntilReportedAsync()
