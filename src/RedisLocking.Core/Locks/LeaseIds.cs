@@ -75,7 +75,7 @@ internal sealed class LeaseIds
         }
     }
 
-    private static string GetSafeMachineName()
+    internal static string GetSafeMachineName()
     {
         var name = Environment.MachineName.AsSpan();
         return string.Create(Math.Min(name.Length, MaxMachineNameLength), name, static (safe, machine) =>

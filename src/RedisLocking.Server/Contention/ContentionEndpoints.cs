@@ -19,17 +19,17 @@ internal static class ContentionEndpoints
     {
         await survey.RefreshAsync(context.RequestAborted);
         var waiterCounts = index.WaiterCounts;
-        var (since, contended) = contention.GetTopContended(MaxLocks, Includes);
-        var withWaiters = waiterCounts
+        var (since, contended, isComplete) = contention.GetContended(Includes);
+        var statisticsByName = contended.ToDictionary(statistics => statistics.Name, StringComparer.Ordinal);
+        var namesWithWaiters = waiterCounts
             .Where(pair => Includes(pair.Key))
             .OrderByDescending(pair => pair.Value)
-            .Take(MaxLocks)
-            .Select(pair => GetStatistics(contended, pair.Key));
+            .Select(pair => pair.Key);
 
         // Locks with current waiters come first, even if none of these waits has completed yet.
-        var orderedLocks = withWaiters.Union(contended).Take(MaxLocks);
-        var locks = orderedLocks.Select(statistics => CreateResponse(statistics, waiterCounts.GetValueOrDefault(statistics.Name)));
-        return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));
+        var names = namesWithWaiters.Union(contended.Select(statistics => statistics.Name), StringComparer.Ordinal).ToList();
+        var locks = names.Take(MaxLocks).Select(name => CreateResponse(name, statisticsByName.GetValueOrDefault(name), waiterCounts.GetValueOrDefault(name)));
+        return TypedResults.Ok(new ContentionAnswer(since, [.. locks]) { Count = names.Count, IsComplete = isComplete });
 
         bool Includes(string name)
         {
@@ -38,27 +38,37 @@ internal static class ContentionEndpoints
         }
     }
 
-    // Returns zeros for a lock that isn't in the list.
-    private static LockContention GetStatistics(IReadOnlyList<LockContention> contended, string name)
+    private static ContendedAnswer CreateResponse(string name, LockContention? statistics, int waiterCount)
     {
-        var statistics = contended.FirstOrDefault(candidate => candidate.Name == name);
-        return statistics ?? new LockContention(name, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0);
+        statistics ??= new LockContention(name, Acquisitions: 0, Rejections: 0, Cancellations: 0, P50: 0, P99: 0);
+        return new(name, statistics.Acquisitions, statistics.Rejections, statistics.P50, statistics.P99, waiterCount)
+        {
+            Cancellations = statistics.Cancellations,
+        };
     }
-
-    private static ContendedAnswer CreateResponse(LockContention statistics, int waiterCount) =>
-        new(statistics.Name, statistics.Acquisitions, statistics.Rejections, statistics.P50, statistics.P99, waiterCount);
 }
 
 /// <summary>The locks with the longest waits.</summary>
 /// <param name="Since">The start of the measurement period, which is five to ten minutes ago.</param>
 /// <param name="Locks">The locks with current waiters, followed by the locks with the longest total wait. At most 50.</param>
-internal sealed record ContentionAnswer(DateTimeOffset Since, IReadOnlyList<ContendedAnswer> Locks);
+internal sealed record ContentionAnswer(DateTimeOffset Since, IReadOnlyList<ContendedAnswer> Locks)
+{
+    /// <summary>The number of contended locks, including those that aren't returned.</summary>
+    public int Count { get; init; }
+
+    /// <summary>Whether the statistics cover all requested locks. It's false if 10,000 or more locks were requested in five minutes.</summary>
+    public bool IsComplete { get; init; }
+}
 
 /// <summary>The wait statistics of one lock.</summary>
 /// <param name="Name">The lock.</param>
 /// <param name="Grants">The number of requests that acquired the lock.</param>
-/// <param name="Refusals">The number of requests that failed to acquire the lock.</param>
-/// <param name="P50">The median wait, in seconds.</param>
-/// <param name="P99">The 99th percentile of the waits, in seconds.</param>
+/// <param name="Refusals">The number of requests that failed to acquire the lock within their wait time.</param>
+/// <param name="P50">The median wait, in seconds, rounded down to two significant digits.</param>
+/// <param name="P99">The 99th percentile of the waits, in seconds, rounded down to two significant digits.</param>
 /// <param name="Waiters">The current number of waiters, as in <c>/v1/locks</c>.</param>
-internal sealed record ContendedAnswer(string Name, int Grants, int Refusals, double P50, double P99, int Waiters);
+internal sealed record ContendedAnswer(string Name, int Grants, int Refusals, double P50, double P99, int Waiters)
+{
+    /// <summary>The number of requests whose wait was canceled, usually because the client disconnected.</summary>
+    public int Cancellations { get; init; }
+}

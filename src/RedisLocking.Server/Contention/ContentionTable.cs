@@ -21,8 +21,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
     public void Observe(LockEvent lockEvent)
     {
-        var isAcquired = lockEvent.Type is LockEventType.Granted or LockEventType.HandedOff;
-        var isAcquireResult = isAcquired || lockEvent.Type is LockEventType.Refused;
+        var isAcquireResult = lockEvent.Type is LockEventType.Granted or LockEventType.HandedOff or LockEventType.Refused;
         if (lockEvent.Waited is not { } waitSeconds || !isAcquireResult)
             return;
         lock (_gate)
@@ -36,28 +35,33 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
                 _current.Add(lockEvent.Name, counts);
             }
 
-            counts.Add(isAcquired, waitSeconds);
+            counts.Add(lockEvent, waitSeconds);
         }
     }
 
     /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
-    /// <param name="maxCount">The maximum number of locks to return.</param>
     /// <param name="includes">Selects locks by name.</param>
-    /// <returns>The start of the measured time, and the locks.</returns>
-    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks) GetTopContended(int maxCount, Func<string, bool> includes)
+    /// <returns>The start of the measured time, the locks, and whether both periods had room for every lock.</returns>
+    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks, bool IsComplete) GetContended(Func<string, bool> includes)
     {
+        Dictionary<string, Counts> sumsByName;
+        DateTimeOffset since;
+        bool isComplete;
         lock (_gate)
         {
             Rotate_NeedsGate();
-            var locks = SumPeriods_NeedsGate(includes)
-                .Where(pair => pair.Value.TotalWaitSeconds > 0 || pair.Value.Rejections > 0)
-                .OrderByDescending(pair => pair.Value.TotalWaitSeconds)
-                .ThenByDescending(pair => pair.Value.Rejections)
-                .ThenBy(pair => pair.Key, StringComparer.Ordinal)
-                .Take(maxCount)
-                .Select(pair => pair.Value.ToContention(pair.Key));
-            return (_previousStart, [.. locks]);
+            sumsByName = SumPeriods_NeedsGate(includes);
+            since = _previousStart;
+            isComplete = _previous.Count < MaxLocks && _current.Count < MaxLocks;
         }
+
+        var locks = sumsByName
+            .Where(pair => pair.Value.TotalWaitSeconds > 0 || pair.Value.Rejections > 0 || pair.Value.Cancellations > 0)
+            .OrderByDescending(pair => pair.Value.TotalWaitSeconds)
+            .ThenByDescending(pair => pair.Value.Rejections)
+            .ThenBy(pair => pair.Key, StringComparer.Ordinal)
+            .Select(pair => pair.Value.ToContention(pair.Key));
+        return (since, [.. locks], isComplete);
     }
 
     private Dictionary<string, Counts> SumPeriods_NeedsGate(Func<string, bool> includes)
@@ -98,15 +102,19 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
         public int Rejections { get; private set; }
 
+        public int Cancellations { get; private set; }
+
         /// <summary>Gets the total wait of all requests, in seconds.</summary>
         public double TotalWaitSeconds { get; private set; }
 
         public WaitHistogram Waits { get; } = new();
 
-        public void Add(bool isAcquired, double waitSeconds)
+        public void Add(LockEvent result, double waitSeconds)
         {
-            if (isAcquired)
+            if (result.Type != LockEventType.Refused)
                 Acquisitions++;
+            else if (result.Canceled)
+                Cancellations++;
             else
                 Rejections++;
             TotalWaitSeconds += waitSeconds;
@@ -117,13 +125,15 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         {
             Acquisitions += other.Acquisitions;
             Rejections += other.Rejections;
+            Cancellations += other.Cancellations;
             TotalWaitSeconds += other.TotalWaitSeconds;
             Waits.Add(other.Waits);
         }
 
-        public LockContention ToContention(string name) => new(name, Acquisitions, Rejections, P50: Waits.GetQuantile(0.5), P99: Waits.GetQuantile(0.99));
+        public LockContention ToContention(string name) =>
+            new(name, Acquisitions, Rejections, Cancellations, P50: Waits.GetQuantile(0.5), P99: Waits.GetQuantile(0.99));
     }
 }
 
 /// <summary>Represents the wait statistics of one lock. <c>P50</c> and <c>P99</c> are percentiles of the wait time, in seconds.</summary>
-internal sealed record LockContention(string Name, int Acquisitions, int Rejections, double P50, double P99);
+internal sealed record LockContention(string Name, int Acquisitions, int Rejections, int Cancellations, double P50, double P99);

@@ -69,16 +69,16 @@ internal sealed class AcquireHandler(
         LeaseHandle? handle;
         try
         {
-            using var registration = waitingRequests.Add(name, parameters.Form);
+            using var registration = waitingRequests.Add(name, parameters.Form, parameters.Options.Owner);
             using var cancellation = waiterLimit.CreateCancellation(context);
             handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
         }
-        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
-        {
-            return AcquireResult.NotAcquired(WaiterLimit.CreateCanceledResponse(context, name));
-        }
         catch (OperationCanceledException)
         {
+            events.Report(CreateRejectionEvent(name, parameters, time.GetElapsedTime(startedAt).TotalSeconds) with { Canceled = true });
+            if (!context.RequestAborted.IsCancellationRequested)
+                return AcquireResult.NotAcquired(WaiterLimit.CreateCanceledResponse(context, name));
+
             // Thousands of waiters can disconnect together. Rethrowing through the whole pipeline for each of them would delay other requests.
             return AcquireResult.NotAcquired(TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
         }
@@ -93,8 +93,7 @@ internal sealed class AcquireHandler(
     {
         if (handle is null)
         {
-            events.Report(
-                new LockEvent(LockEventType.Refused, name.Value, time.GetUtcNow(), parameters.Form, Owner: parameters.Options.Owner, Waited: waitedSeconds));
+            events.Report(CreateRejectionEvent(name, parameters, waitedSeconds));
             var conflict = parameters.Form == LockForm.Election ? ServiceProblems.LeaderExists(context) : ServiceProblems.Conflict(context);
             return AcquireResult.NotAcquired(conflict);
         }
@@ -114,4 +113,7 @@ internal sealed class AcquireHandler(
         var lease = new LeaseAnswer(handle, name.Value, detached.Owner, detached.FencingToken, detached.Ttl.TotalSeconds) { Value = parameters.Value };
         return new AcquireResult(lease, LeaseResponses.Created(context, lease));
     }
+
+    private LockEvent CreateRejectionEvent(LockName name, AcquireParameters parameters, double waitedSeconds) =>
+        new(LockEventType.Refused, name.Value, time.GetUtcNow(), parameters.Form, Owner: parameters.Options.Owner, Waited: waitedSeconds);
 }

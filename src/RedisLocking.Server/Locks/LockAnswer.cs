@@ -9,7 +9,10 @@ namespace RedisLocking.Server.Locks;
 /// <param name="Holders">The holders, ordered by expiration time. At most 100.</param>
 /// <param name="HolderCount">The number of holders.</param>
 /// <param name="Waiters">The requests that wait at this service instance, plus the queue entries of other instances and processes.</param>
-/// <param name="Queue">The queue entries in order. One entry can represent multiple requests. At most 100, and only in the response for a single lock.</param>
+/// <param name="Queue">
+/// The waiters in order: each request that waits at this service instance, and the queue entries of other processes, which can represent multiple
+/// callers. At most 100, and only in the response for a single lock.
+/// </param>
 /// <param name="Permits">The maximum number of concurrent holders, if the lock is a semaphore.</param>
 internal sealed record LockAnswer(
     string Name,
@@ -69,7 +72,7 @@ internal sealed record HolderAnswer(
 }
 
 /// <summary>A waiter for a lock.</summary>
-/// <param name="Owner">The owner label from the request. If a process waits for multiple callers, it's the label of the first one.</param>
+/// <param name="Owner">The owner label from the request. For another process, it's the label of the caller that created the queue entry.</param>
 /// <param name="Machine">The machine of the waiting process.</param>
 /// <param name="ProcessId">The ID of that process.</param>
 /// <param name="Mode"><c>read</c> or <c>write</c>. Null for other locks.</param>

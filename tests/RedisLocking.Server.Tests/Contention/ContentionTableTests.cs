@@ -28,10 +28,53 @@ public sealed class ContentionTableTests
             table.Observe(new LockEvent(LockEventType.Refused, LockName, time.GetUtcNow(), Waited: 1));
             time.Advance(TimeSpan.FromSeconds(random.Next(15 * 60)));
 
-            var (since, locks) = table.GetTopContended(maxCount: 1, includes: _ => true);
+            var (since, locks, _) = table.GetContended(includes: _ => true);
 
             (time.GetUtcNow() - since).ShouldBeInRange(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(10));
             locks.Sum(statistics => statistics.Rejections).ShouldBe(rejectionTimes.Count(rejectedAt => rejectedAt >= since));
         }
+    }
+
+    [Theory]
+    [InlineData(0.00004, 0)]
+    [InlineData(0.0129, 0.012)]
+    [InlineData(5.004, 5)]
+    [InlineData(30.01, 30)]
+    [InlineData(60.02, 60)]
+    [InlineData(3_699, 3_600)]
+    public void Percentile_is_the_wait_rounded_down_to_two_significant_digits(double waited, double expected)
+    {
+        var table = new ContentionTable(new FakeTimeProvider());
+
+        table.Observe(new LockEvent(LockEventType.Refused, LockName, At: default, Waited: waited));
+
+        var statistics = table.GetContended(_ => true).Locks.ShouldHaveSingleItem();
+        (statistics.P50, statistics.P99).ShouldBe((expected, expected));
+    }
+
+    [Fact]
+    public void Percentiles_include_canceled_waits_and_both_periods()
+    {
+        var time = new FakeTimeProvider();
+        var table = new ContentionTable(time);
+        for (var seconds = 1; seconds <= 100; seconds++)
+        {
+            table.Observe(new LockEvent(LockEventType.Refused, LockName, time.GetUtcNow(), Waited: seconds) { Canceled = seconds > 40 });
+            time.Advance(TimeSpan.FromSeconds(4));
+        }
+
+        table.GetContended(_ => true).Locks.ShouldBe([new LockContention(LockName, Acquisitions: 0, Rejections: 40, Cancellations: 60, P50: 50, P99: 99)]);
+    }
+
+    [Fact]
+    public void Contention_statistics_are_incomplete_when_the_table_is_full()
+    {
+        var table = new ContentionTable(new FakeTimeProvider());
+        table.GetContended(_ => true).IsComplete.ShouldBeTrue();
+
+        for (var number = 0; number <= ContentionTable.MaxLocks; number++)
+            table.Observe(new LockEvent(LockEventType.Refused, $"order:{number}", At: default, Waited: 0));
+
+        table.GetContended(_ => true).IsComplete.ShouldBeFalse();
     }
 }
