@@ -30,6 +30,9 @@ internal sealed record JobSummary(
     HolderAnswer? Holder,
     bool? Overdue = null)
 {
+    /// <summary>Whether an administrator has allowed another attempt that hasn't started yet.</summary>
+    public bool IsRetryRequested { get; init; }
+
     public static JobSummary From(JobInfo job) => new(
         job.Name.Value,
         JobStates.Format(job.State),
@@ -38,7 +41,10 @@ internal sealed record JobSummary(
         job.Status.Attempts,
         job.Status.LastSuccess,
         job.Holder is null ? null : HolderAnswer.From([job.Holder])[0],
-        OverdueJobs.IsOverdue(job));
+        OverdueJobs.IsOverdue(job))
+    {
+        IsRetryRequested = job.Status.IsRetryRequested,
+    };
 }
 
 /// <summary>An accepted retry.</summary>

@@ -33,6 +33,7 @@ internal static class OverviewEndpoints
         // Only the response for a single lock includes its queue.
         var locks = firstLocks.Select(info => LockAnswer.From(info with { Queue = [] }));
         var groups = result.Groups.Select(group => new GroupAnswer(group.Prefix, group.LockCount, group.Waiters));
-        return TypedResults.Ok(new OverviewAnswer([.. locks], [.. groups], result.Count, result.Waiters, index.ReadAt, index.IsComplete));
+        return TypedResults.Ok(
+            new OverviewAnswer([.. locks], [.. groups], result.Count, result.Waiters, index.ReadAt, index.IsComplete) { GroupCount = result.GroupCount });
     }
 }

@@ -24,7 +24,7 @@ internal static class WaitEndpoints
             .Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal))
             .Where(wait => context.User.CanAccess(wait.Name.Value))
             .Select(wait => CreateResponse(wait, context.User));
-        return TypedResults.Ok(new WaitsAnswer([.. visible]));
+        return TypedResults.Ok(new WaitsAnswer([.. visible]) { IsComplete = waits.Count < ILockAdministration.MaxPageSize });
     }
 
     private static WaitAnswer CreateResponse(LockWait wait, ClaimsPrincipal caller) => new(

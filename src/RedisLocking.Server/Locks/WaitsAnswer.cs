@@ -2,7 +2,11 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>The callers that wait for a lock while they hold others.</summary>
 /// <param name="Waits">The waits, longest first. Only the 1,000 longest waits in the store are considered.</param>
-internal sealed record WaitsAnswer(IReadOnlyList<WaitAnswer> Waits);
+internal sealed record WaitsAnswer(IReadOnlyList<WaitAnswer> Waits)
+{
+    /// <summary>Whether all waits in the store were considered. It's false if the limit of 1,000 was reached.</summary>
+    public bool IsComplete { get; init; }
+}
 
 /// <summary>A caller that waits for a lock while it holds others.</summary>
 /// <param name="Name">The lock that the caller waits for.</param>

@@ -8,6 +8,8 @@ internal sealed class LockGroups(int segmentStart)
 {
     private readonly Dictionary<string, (int Locks, int Waiters)> _groups = new(StringComparer.Ordinal);
 
+    public int Count => _groups.Count;
+
     public void Add(IndexedLock entry)
     {
         var groupsByPrefix = _groups.GetAlternateLookup<ReadOnlySpan<char>>();

@@ -120,7 +120,7 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         }
 
         var firstLocks = top.UnorderedItems.Select(item => item.Element).Order(order);
-        return new LockSearchResult(count, waiters, [.. firstLocks], groups.GetTop(maxCount));
+        return new LockSearchResult(count, waiters, [.. firstLocks], groups.GetTop(maxCount), groups.Count);
     }
 
     private void AddHolder(LockEvent lockEvent)
@@ -167,4 +167,4 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
 /// <param name="Waiters">The number of waiters for these locks.</param>
 /// <param name="FirstLocks">The first locks in the order of the search.</param>
 /// <param name="Groups">The top groups, ordered by the number of waiters and then by the number of locks.</param>
-internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> FirstLocks, IReadOnlyList<LockGroup> Groups);
+internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> FirstLocks, IReadOnlyList<LockGroup> Groups, int GroupCount);
