@@ -47,8 +47,9 @@ internal sealed class DashboardService : IAsyncDisposable
     public static async Task<DashboardService> StartAnonymousAsync(RedisServer redis, params string[] settings) =>
         new(await TestService.StartAsync(redis, settings), key: null);
 
-    /// <summary>Starts an in-memory service with the three API keys.</summary>
-    public static async Task<DashboardService> StartWithKeysAsync() => new(await TestService.StartAsync("Production", Keys), AdminKey);
+    /// <summary>Starts an in-memory service with the three API keys and additional settings.</summary>
+    public static async Task<DashboardService> StartWithKeysAsync(params string[] settings) =>
+        new(await TestService.StartAsync("Production", [.. Keys, .. settings]), AdminKey);
 
     /// <summary>Starts a service on Redis with a key prefix and the three API keys.</summary>
     public static async Task<DashboardService> StartWithKeysAsync(RedisServer redis, string prefix) =>
@@ -65,6 +66,15 @@ internal sealed class DashboardService : IAsyncDisposable
 
     /// <summary>Tries to acquire a held lock and asserts that the result is a conflict.</summary>
     public async Task CauseConflictAsync(string name) => (await Http.PostAsync(GetLockPath(name))).Status.ShouldBe(HttpStatusCode.Conflict);
+
+    /// <summary>Sends a request that waits for a held lock, and waits until the service has the expected number of waiters.</summary>
+    public async Task<WaitingRequest> StartWaitingAsync(string name, string owner, int expectedWaiters)
+    {
+        var request = new WaitingRequest(Http, GetLockPath(name), owner);
+        await Eventually.BecomesTrueAsync(
+            async () => (await Http.GetAsync(GetLockPath(name))).Json.GetProperty("waiters").GetInt32() == expectedWaiters, $"{owner} waits");
+        return request;
+    }
 
     /// <summary>Releases a lease.</summary>
     public async Task ReleaseAsync(string lease) => (await Http.DeleteAsync(lease)).Status.ShouldBe(HttpStatusCode.NoContent);

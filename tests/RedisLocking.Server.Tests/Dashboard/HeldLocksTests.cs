@@ -214,4 +214,21 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             pixelsMoved.ShouldBeLessThanOrEqualTo(12);
         });
     }
+
+    [Fact]
+    public async Task Group_list_states_that_it_is_cut_and_can_show_more()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        for (var number = 0; number < 130; number++)
+            await service.AcquireAsync($"tenant{number}:import");
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("The first 100 of 130 groups are shown.");
+
+            await page.Button("Show more").ClickAsync();
+
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveCountAsync(130);
+            await Expect(page.Page.Locator(".summary")).Not.ToContainTextAsync("are shown");
+        }, "#/?by=group");
+    }
 }

@@ -37,7 +37,7 @@ public sealed class JobsPageTests(DashboardBrowser browser)
 
             // Both clicks are sent before the page can remove the button.
             await page.Button("Retry invoice-export").EvaluateAsync("button => { button.click(); button.click(); }");
-            await Expect(states).ToHaveTextAsync(["retrying", "succeeded"]);
+            await Expect(states).ToHaveTextAsync(["retry requested", "succeeded"]);
             time.Advance(TimeSpan.FromMinutes(1));
 
             await Expect(states).ToHaveTextAsync(["succeeded", "succeeded"]);
@@ -96,6 +96,7 @@ public sealed class JobsPageTests(DashboardBrowser browser)
             await Expect(page.Page.Locator(".summary")).ToContainTextAsync("0 abandoned, 1 overdue.");
             await page.Button("Retry backup").ClickAsync();
             await Expect(page.Page.Locator("main .result")).ToContainTextAsync("A retry of backup was requested.");
+            await Expect(page.Page.Locator("tbody .job-state")).ToHaveTextAsync("retry requested"); // It has no overdue mark and no button.
         }, "#/jobs");
 
         (await job.GetStatusAsync()).IsRetryRequested.ShouldBeTrue();

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Playwright;
+using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
@@ -148,6 +149,72 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Holders).ToContainTextAsync($"{Environment.MachineName} · process {Environment.ProcessId}");
             await Expect(page.Holders).ToContainTextAsync("no label");
             await Expect(page.Holders.GetByText("read", new() { Exact = true })).ToHaveCountAsync(2);
+        }, DashboardPage.GetLockAddress(Name));
+    }
+
+    [Fact]
+    public async Task Waiter_that_disconnects_is_not_listed_and_the_others_keep_their_wait_times()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis);
+        var lease = await service.AcquireAsync(Name, owner: "holder");
+        await using var first = await service.StartWaitingAsync(Name, "first", expectedWaiters: 1);
+        await using var second = await service.StartWaitingAsync(Name, "second", expectedWaiters: 2);
+        await using var third = await service.StartWaitingAsync(Name, "third", expectedWaiters: 3);
+        var startTimes = await GetStartTimesAsync();
+        await browser.VisitAsync(service, async page =>
+        {
+            var waiters = page.Page.GetByRole(AriaRole.Table, new() { Name = "Waiters in queue order" }).GetByRole(AriaRole.Rowheader);
+            await Expect(waiters).ToHaveTextAsync(["first", "second", "third"]);
+
+            await first.DisconnectAsync();
+            await Expect(waiters).ToHaveTextAsync(["second", "third"]);
+            (await GetStartTimesAsync()).ShouldBe(startTimes[1..]);
+
+            await service.ReleaseAsync(lease);
+            await Expect(waiters).ToHaveTextAsync(["third"]);
+            await Expect(page.Events).ToHaveTextAsync(["handed off", "released", "acquired"]);
+            (await GetStartTimesAsync()).ShouldBe(startTimes[2..]);
+        }, DashboardPage.GetLockAddress(Name));
+
+        async Task<DateTimeOffset[]> GetStartTimesAsync()
+        {
+            var response = await service.Http.GetAsync($"/v1/locks/{Name}");
+            return [.. response.Json.GetProperty("queue").EnumerateArray().Select(waiter => waiter.GetProperty("since").GetDateTimeOffset())];
+        }
+    }
+
+    [Fact]
+    public async Task Lock_page_shows_the_lock_type_only_while_the_lock_is_held()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        var lease = await service.AcquireAsync(Name, permits: 3);
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("Semaphore. Read at");
+
+            await service.ReleaseAsync(lease);
+
+            await Expect(page.State).ToHaveTextAsync("Not held; no waiters.");
+            (await page.Page.Locator(".summary").InnerTextAsync()).ShouldStartWith("Read at");
+        }, DashboardPage.GetLockAddress(Name));
+    }
+
+    [Fact]
+    public async Task Owner_columns_are_readable_in_a_narrow_window()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        await service.AcquireAsync(Name, owner: "worker-7");
+        await browser.VisitAsync(service, async page =>
+        {
+            var headers = page.Page.GetByRole(AriaRole.Columnheader, new() { Name = "Owner" });
+            await Expect(headers).ToHaveCountAsync(2);
+            foreach (var width in new[] { 710, 1_100, 900, 768 })
+            {
+                await page.Page.SetViewportSizeAsync(width, 900);
+                var widths = await headers.EvaluateAllAsync<int[]>("headers => headers.map(header => header.offsetWidth)");
+                widths.ShouldAllBe(headerWidth => headerWidth >= 100, $"The window is {width} pixels wide.");
+            }
         }, DashboardPage.GetLockAddress(Name));
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Playwright;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
@@ -21,7 +22,6 @@ public sealed class OutageTests(DashboardBrowser browser)
             redis.Pause();
             try
             {
-                await page.Search.FillAsync("order"); // Typing triggers a request without waiting for the next poll.
                 await Expect(page.ErrorBanner).ToContainTextAsync("The service cannot read the locks");
                 await Expect(page.ErrorBanner).ToContainTextAsync("The data is out of date");
                 await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");
@@ -46,16 +46,89 @@ public sealed class OutageTests(DashboardBrowser browser)
         {
             await page.WaitUntilLiveAsync();
             await page.Page.Context.SetOfflineAsync(true);
-            await page.Search.FillAsync("order");
             await Expect(page.ErrorBanner).ToContainTextAsync("The lock service did not respond. The data is out of date");
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
 
             await page.Page.Context.SetOfflineAsync(false);
-            await page.Search.FillAsync("");
             await Expect(page.ErrorBanner).ToBeHiddenAsync();
             await page.WaitUntilLiveAsync();
             await service.AcquireAsync("order:2");
             await Expect(page.Row("order:2")).ToBeVisibleAsync();
         });
+    }
+
+    [Fact]
+    public async Task Outage_banner_stays_in_view_and_a_new_search_hides_the_previous_results()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        for (var number = 0; number < 60; number++)
+            await service.AcquireAsync($"order:{number}");
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Row("order:59")).ToBeVisibleAsync();
+            await page.Page.Context.SetOfflineAsync(true);
+            await Expect(page.ErrorBanner).ToBeVisibleAsync();
+            await page.Row("order:59").ScrollIntoViewIfNeededAsync();
+            await Expect(page.ErrorBanner).ToBeInViewportAsync();
+
+            await page.Search.FillAsync("order:7");
+            await Expect(page.Locks).ToBeHiddenAsync();
+            await Expect(page.Page.Locator(".summary")).ToHaveTextAsync("No data has been loaded for this search.");
+            await Expect(page.ErrorBanner).ToHaveTextAsync("The lock service did not respond.");
+
+            await page.Page.Context.SetOfflineAsync(false);
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["order:7"]);
+        });
+    }
+
+    [Fact]
+    public async Task Jobs_page_detects_an_outage_between_scans_and_shows_the_time_of_the_last_scan()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis, TestService.ShortDeadline);
+        await browser.VisitAsync(service, async page =>
+        {
+            // A slow scan causes the longest pause, as in a large database.
+            var scanCount = 0;
+            await page.Page.RouteAsync("**/v1/jobs?size=1000", async route =>
+            {
+                if (Interlocked.Increment(ref scanCount) == 1)
+                    await Task.Delay(TimeSpan.FromSeconds(3));
+                await route.ContinueAsync();
+            });
+            await page.Link("Jobs").ClickAsync();
+            var summary = page.Page.Locator(".summary");
+            await Expect(summary).ToContainTextAsync("0 overdue. Read at");
+            var readAt = (await summary.InnerTextAsync()).Split("Read at ")[1].Split(". Times")[0];
+            for (var check = 0; check < 2; check++)
+                await page.Page.WaitForRequestFinishedAsync(new() { Predicate = request => request.Url.EndsWith("/jobs?size=1", StringComparison.Ordinal) });
+
+            await redis.KillAsync();
+
+            await Expect(page.ErrorBanner).ToContainTextAsync($"It was read at {readAt}.");
+            await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");
+        });
+    }
+
+    [Fact]
+    public async Task History_does_not_report_a_release_for_a_lease_that_Redis_lost()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis, TestService.ShortDeadline);
+        await service.AcquireAsync("payroll", owner: "worker-7", ttl: "1h");
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Events).ToHaveTextAsync(["acquired"]);
+
+            await redis.KillAsync();
+            await redis.RestartAsync();
+
+            await Expect(page.Events).ToHaveTextAsync(["ended, cause unknown", "acquired"]);
+            await Expect(page.Page.Locator(".event-cell .badge")).ToHaveTextAsync(["inferred"]);
+        }, DashboardPage.GetLockAddress("payroll"));
+
+        var end = (await service.Http.GetAsync("/v1/history/payroll")).Json.GetProperty("events")[0];
+        end.GetProperty("type").GetString().ShouldBe("ended");
+        end.GetProperty("inferred").GetBoolean().ShouldBeTrue();
     }
 }

@@ -30,7 +30,8 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
                 await Expect(page.Link("order:42")).ToBeFocusedAsync();
             }
 
-            await Expect(page.Page.GetByText("No caller waits")).ToBeVisibleAsync();
+            await Expect(page.Page.GetByText("No caller of the .NET library waits")).ToBeVisibleAsync();
+            await Expect(page.Page.GetByText("This page doesn't cover clients of the service, or their deadlocks")).ToBeVisibleAsync();
         });
     }
 

@@ -35,7 +35,7 @@ export async function ask(path, { method = "GET", signal = null, key = session.k
   }
 }
 
-export const readService = (key = session.key) => ask("v1/service", { key });
+export const readService = (key = session.key, signal = null) => ask("v1/service", { key, signal });
 export const readContention = signal => ask("v1/contention", { signal });
 export const readWaits = signal => ask("v1/waits", { signal });
 export const readLock = async (name, signal) => ask(pathOf("locks", name), { signal });

@@ -22,16 +22,23 @@ async function begin() {
 }
 
 function open(service) {
-  trouble.over();
-  showService(service, () => askForKey(""));
-  closeFrame = openFrame(service, () => askForKey("The API key is no longer valid."));
+  const signOut = () => askForKey("");
+  trouble.over(null);
+  showService(service, signOut);
+  closeFrame = openFrame(service, () => askForKey("The API key is no longer valid."), current => {
+    if (JSON.stringify(current.caller) === JSON.stringify(service.caller)) return showService(current, signOut);
+
+    // The buttons and notes of a page depend on the key's scopes and prefixes.
+    closeFrame();
+    open(current);
+  });
 }
 
 function askForKey(sentence) {
   session.key = null;
   closeFrame?.();
   closeFrame = null;
-  trouble.over();
+  trouble.over(null);
   hideService();
   const page = openSignIn(sentence, service => {
     open(service);

@@ -1,26 +1,32 @@
 // The page of the locks with the most waiters.
 import { readContention } from "./api.js";
 import { gatherChanges } from "./changes.js";
+import { accessClause, coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
-import { many, none, number, time, wait } from "./format.js";
+import { many, none, number, percentile, time } from "./format.js";
 import { nameNodes } from "./names.js";
 import { lockAddress } from "./route.js";
 import { arrange, makeRow, makeTable } from "./table.js";
 
 const columns = [
   ["Lock", "name", "name"], ["Waiting", "number waiting", "waiters"], ["Wait p50", "number", "p50"], ["Wait p99", "number", "p99"],
-  ["Acquired", "number", "grants"], ["Rejected", "number", "refusals"],
+  ["Acquired", "number", "grants"], ["Rejected", "number", "refusals"], ["Canceled", "number", "cancellations"],
 ];
 const names = new Intl.Collator("en", { numeric: true }); // order:9 comes before order:10.
 const pause = 2_000; // A busy service sends events all the time.
 
-export function openContention(route, { refresh }) {
+export function openContention(route, { prefixes, refresh }) {
   const table = makeTable("Most contended locks", columns, sortBy);
   const summary = make("p", { className: "summary quiet" });
-  const note = make("p", { className: "empty", hidden: true, textContent: "No request to this service has waited for a lock or failed to acquire one." });
+  const note = make("p", {
+    className: "empty",
+    hidden: true,
+    textContent: `In this period, no request to the service has waited for or failed to acquire a lock${accessClause(prefixes)}.`,
+  });
   const scope = make("p", {
     className: "summary quiet",
-    textContent: "These statistics cover only requests to the service, not applications that use the .NET library.",
+    textContent: "The Waiting column includes applications that use the .NET library. The other columns cover only requests to the service. "
+      + "A wait is canceled if its client disconnects. Times are rounded down.",
   });
   const rows = new Map();
   const changed = gatherChanges(refresh, pause);
@@ -33,7 +39,7 @@ export function openContention(route, { refresh }) {
     show();
     table.element.hidden = locks.length === 0;
     note.hidden = locks.length > 0;
-    say(summary, `${many(locks.length, "lock")}, as observed by this service instance since ${time(new Date(answer.since))}. Read at ${time(new Date())}.`);
+    say(summary, summarize(answer));
   }
 
   function sortBy(next) {
@@ -58,10 +64,12 @@ export function openContention(route, { refresh }) {
   }
 
   function rowOf(lock) {
-    const row = rows.get(lock.name) ?? makeRow(table, [[link(lock.name)], [], [], [], [], []]);
+    const row = rows.get(lock.name) ?? makeRow(table, [[link(lock.name)], [], [], [], [], [], []]);
     rows.set(lock.name, row);
-    const isOver = lock.grants + lock.refusals > 0; // At least one wait has ended.
-    const values = [number(lock.waiters), isOver ? wait(lock.p50) : none, isOver ? wait(lock.p99) : none, number(lock.grants), number(lock.refusals)];
+    const counts = [lock.grants, lock.refusals, lock.cancellations ?? 0]; // An instance of version 0.13.0 doesn't count cancellations.
+    const hasCompletedWait = counts.some(count => count > 0);
+    const percentiles = [lock.p50, lock.p99].map(seconds => (hasCompletedWait ? percentile(seconds) : none));
+    const values = [number(lock.waiters), ...percentiles, ...counts.map(number)];
     values.forEach((value, index) => say(row.children[index + 1], value));
     row.children[1].classList.toggle("some", lock.waiters > 0);
     return row;
@@ -70,8 +78,16 @@ export function openContention(route, { refresh }) {
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: "Contention" })),
-    summary, scope, table.element, note);
+    summary, scope, coverageNote(prefixes), table.element, note);
   return { element, title: "Contention", prefix: "", read, due() {}, heard: event => changed(event.name) };
+}
+
+function summarize({ locks, since, count = locks.length, isComplete = true }) {
+  const sentences = [`${many(count, "lock")}, as observed by this service instance since ${time(new Date(since))}.`];
+  if (count > locks.length) sentences.push(`Only the ${number(locks.length)} most contended are shown.`);
+  if (!isComplete) sentences.push("More locks were requested than this service instance can track, so some might be missing.");
+  sentences.push(`Read at ${time(new Date())}.`);
+  return sentences.join(" ");
 }
 
 const link = name => make("a", { href: lockAddress(name) }, make("bdi", {}, ...nameNodes(name)));

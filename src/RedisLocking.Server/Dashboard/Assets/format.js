@@ -27,6 +27,15 @@ export function wait(seconds) {
   return seconds < 60 ? `${seconds.toFixed(2)} s` : duration(seconds);
 }
 
+/** A percentile, which the service rounds down to two significant digits: 0.4 ms, 120 ms, 5 s, 1m, 1m 15s, 21m. */
+export function percentile(seconds) {
+  if (seconds < 1) return `${Number((seconds * 1_000).toPrecision(2))} ms`;
+  if (seconds < 60) return `${seconds} s`;
+  const minutes = Math.floor(seconds / 60);
+  const hasSeconds = minutes < 10 && seconds % 60 > 0;
+  return hasSeconds ? duration(seconds) : `${minutes}m`;
+}
+
 export function number(value) {
   return numbers.format(value);
 }

@@ -1,5 +1,6 @@
 // The frame of all pages. It shows one page, and keeps it current while the tab is visible.
 import { announceNothing } from "./announce.js";
+import { readService } from "./api.js";
 import { startClock } from "./clock.js";
 import { openContention } from "./contention.js";
 import { follow } from "./events.js";
@@ -9,18 +10,25 @@ import { openLock } from "./lock.js";
 import { openLocks } from "./locks.js";
 import { keepFresh } from "./refresh.js";
 import { currentRoute } from "./route.js";
+import { session } from "./session.js";
 import { trouble } from "./trouble.js";
 import { openWaits } from "./waits.js";
 
 const main = document.getElementById("main");
 const openers = { locks: openLocks, lock: openLock, contention: openContention, waits: openWaits, jobs: openJobs };
+const serviceIntervalMilliseconds = 5_000;
 
-/** Shows the page that the address names, until it is closed. Calls refused(problem) if the service no longer accepts the key. */
-export function openFrame(service, refused) {
+/**
+ * Shows the page that the address names, until it is closed. Calls refused(problem) if the service no longer accepts the key, and
+ * onServiceRead(service) with each new description of the service. A page's read() can return the time of its data, if that isn't now.
+ */
+export function openFrame(service, refused, onServiceRead) {
+  const { prefixes } = service.caller;
   const isAdministrator = service.caller.scopes.includes("admin");
   let page = null;
   let route = null;
   let fresh = null;
+  let serviceRefresh = null;
   let unfollow = null;
   let isConnected = false; // To the events of the service.
   let isAnswered = false; // Whether Redis answered the last request.
@@ -33,7 +41,7 @@ export function openFrame(service, refused) {
     announceNothing();
     route = next;
     trouble.forget();
-    page = openers[route.page](route, { isAdministrator, refresh: () => fresh?.now(), follow: prefix => listen(prefix) });
+    page = openers[route.page](route, { isAdministrator, prefixes, refresh: () => fresh?.now(), follow: prefix => listen(prefix) });
     main.replaceChildren(page.element);
     document.title = `${page.title} · RedisLocking`;
     markPage(route.page);
@@ -45,14 +53,21 @@ export function openFrame(service, refused) {
 
   function resume() {
     if (fresh !== null || document.visibilityState === "hidden") return;
+    isAnswered = false;
     listen(page.prefix);
     fresh = keepFresh(page.read, ended);
+
+    // A failure is ignored here, because the page's read reports it.
+    serviceRefresh = keepFresh(signal => readService(session.key, signal), (problem, current) => {
+      if (problem === null) onServiceRead(current);
+    }, serviceIntervalMilliseconds);
   }
 
   function pause() {
     fresh?.stop();
+    serviceRefresh?.stop();
     unfollow?.();
-    fresh = unfollow = null;
+    fresh = serviceRefresh = unfollow = null;
   }
 
   // Reads the changes of the time without events.
@@ -72,10 +87,10 @@ export function openFrame(service, refused) {
     showLive(isConnected && isAnswered);
   }
 
-  function ended(problem) {
+  function ended(problem, readAt) {
     isAnswered = problem === null;
     tell();
-    if (problem === null) trouble.over();
+    if (problem === null) trouble.over(readAt ?? new Date());
     else if (problem.status === 401) refused(problem);
     else trouble.is(problem);
   }

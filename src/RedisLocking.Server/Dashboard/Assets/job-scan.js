@@ -18,10 +18,10 @@ export class JobScan {
   #busyMilliseconds = 0;
   #resumeAt = 0;
 
-  /** Reads the next pages, unless a scan has completed recently. */
+  /** Reads the next pages. If a scan has completed recently, it only checks that the store still responds. */
   async advance(signal) {
     const startedAt = performance.now();
-    if (startedAt < this.#resumeAt) return;
+    if (startedAt < this.#resumeAt) return this.#checkStore(signal);
     do {
       await this.#readPage(signal);
     } while (this.#cursor !== null && performance.now() - startedAt < maxStepMilliseconds);
@@ -33,10 +33,20 @@ export class JobScan {
     this.#resumeAt = 0;
   }
 
+  async #checkStore(signal) {
+    try {
+      await readJobs(null, 1, signal);
+    } catch (problem) {
+      this.skipCooldown(); // The store might return with other data.
+      throw problem;
+    }
+  }
+
   async #readPage(signal) {
     // If the request fails, the scan restarts, because the cursor might no longer be valid.
     const cursor = this.#cursor;
     this.#cursor = null;
+    if (cursor === null) this.#found = new Map();
     const page = await readJobs(cursor, pageSize, signal);
     this.#cursor = page.next;
     for (const job of page.jobs) {
@@ -47,7 +57,6 @@ export class JobScan {
 
   #complete() {
     this.jobs = this.#found;
-    this.#found = new Map();
     this.completedAt = new Date();
     this.#resumeAt = performance.now() + Math.min(this.#busyMilliseconds * cooldownFactor, maxCooldownMilliseconds);
     this.#busyMilliseconds = 0;

@@ -1,5 +1,6 @@
 // The page that lists the jobs, and lets an administrator retry an abandoned occurrence.
 import { retryJob } from "./api.js";
+import { coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { many, none, number, time } from "./format.js";
 import { badge, ownerNodes, placeNodes } from "./holder.js";
@@ -13,12 +14,12 @@ const columns = [
   ["Job", "name"], ["State", "job-state"], ["Schedule", "who-cell"], ["Last occurrence", ""], ["Attempts", "number"], ["Last success", ""],
   ["Held by", "who-cell"],
 ];
-const failedFirst = ["abandoned", "unknown", "retrying", "running", "succeeded", "not-started"];
+const failedFirst = ["abandoned", "unknown", "retry-requested", "retrying", "running", "succeeded", "not-started"];
 const maxRows = 1_000;
 const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute. "
   + "For redislock run --cron, run the crontab line yourself before the next occurrence. With any other scheduler, start that occurrence again.";
 
-export function openJobs(route, { isAdministrator, refresh }) {
+export function openJobs(route, { isAdministrator, prefixes, refresh }) {
   const scan = new JobScan();
   const table = makeTable("Jobs, failed and overdue ones first", columns);
   const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
@@ -27,7 +28,7 @@ export function openJobs(route, { isAdministrator, refresh }) {
 
   async function read(signal) {
     await scan.advance(signal);
-    const jobs = [...scan.jobs.values()].sort(compareJobs);
+    const jobs = [...scan.jobs.values()].map(applyRequestedRetry).sort(compareJobs);
 
     // An unchanged job reuses its row, which preserves the focus and the selection.
     rows = new Map(jobs.slice(0, maxRows).map(job => {
@@ -37,6 +38,7 @@ export function openJobs(route, { isAdministrator, refresh }) {
     arrange(table, [...rows.values()]);
     table.element.hidden = jobs.length === 0;
     say(summary, summarize(jobs, scan.completedAt));
+    return scan.completedAt;
   }
 
   function createActions(job) {
@@ -70,8 +72,14 @@ export function openJobs(route, { isAdministrator, refresh }) {
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
-    summary, result, table.element);
+    summary, coverageNote(prefixes), result, table.element);
   return { element, title, prefix: "", read, due() {}, heard() {} };
+}
+
+// The store doesn't record when a retry was requested, so it's unknown whether that retry is late.
+function applyRequestedRetry(job) {
+  if (!job.isRetryRequested || job.state !== "retrying") return job;
+  return { ...job, state: "retry-requested", overdue: job.overdue === null ? null : false };
 }
 
 function compareJobs(left, right) {
@@ -80,7 +88,7 @@ function compareJobs(left, right) {
 
 function getRank(job) {
   const rank = failedFirst.indexOf(job.state);
-  const needsOperator = job.overdue || job.state === "abandoned";
+  const needsOperator = job.overdue || job.state === "abandoned" || job.state === "retry-requested";
   return needsOperator ? rank : rank + failedFirst.length;
 }
 
@@ -92,6 +100,7 @@ function summarize(jobs, completedAt) {
   sentences.push(completedAt === null ? "The list is incomplete, because Redis is still being scanned." : `Read at ${time(completedAt)}.`);
   sentences.push("Times are in your time zone.");
   if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started or retried.");
+  if (jobs.some(job => job.state === "retry-requested")) sentences.push("A requested retry hasn't started yet, and needs its scheduler to start it.");
   if (jobs.some(job => job.state === "unknown")) {
     sentences.push("An unknown state means that the occurrence is incomplete, and an older version didn't record its attempt limit.");
   }

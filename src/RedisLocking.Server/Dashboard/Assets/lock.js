@@ -30,7 +30,10 @@ export function openLock({ name }, { isAdministrator, refresh }) {
     shown = sentence;
     say(state, sentence);
     state.classList.toggle("held", lock.holderCount > 0);
-    say(summary, `${kinds[lock.type] ?? lock.type}. Read at ${time(new Date())}.`);
+
+    // Only the holders determine the type of a lock.
+    const kind = lock.holderCount === 0 ? "" : `${kinds[lock.type] ?? lock.type}. `;
+    say(summary, `${kind}Read at ${time(new Date())}.`);
     holders.show(lock);
     waiting.show(lock);
     past.show(events);
@@ -61,7 +64,7 @@ async function look(name, signal) {
     return await readLock(name, signal);
   } catch (problem) {
     if (problem.status !== 404) throw problem;
-    return { name, type: "mutex", holders: [], holderCount: 0, waiters: 0, queue: [], permits: null };
+    return { name, holders: [], holderCount: 0, waiters: 0, queue: [], permits: null };
   }
 }
 

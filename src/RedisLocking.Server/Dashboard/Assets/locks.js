@@ -3,6 +3,7 @@ import { announceSoon } from "./announce.js";
 import { readOverview } from "./api.js";
 import { gatherChanges } from "./changes.js";
 import { ageOf } from "./clock.js";
+import { coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { emptyState } from "./empty.js";
 import { many, number, time } from "./format.js";
@@ -12,6 +13,7 @@ import { lockColumns, makeLockRow } from "./lock-row.js";
 import { listAddress } from "./route.js";
 import { searchForm } from "./search.js";
 import { arrange, makeTable } from "./table.js";
+import { trouble } from "./trouble.js";
 
 const pageSize = 100;
 const mostRows = 1_000; // The most that the service returns, and that a page shows without becoming slow.
@@ -19,7 +21,7 @@ const pause = 1_000; // A busy service sends events all the time.
 const oldAfter = 5; // Seconds.
 
 /** The frame passes follow(prefix) and refresh(). */
-export function openLocks(route, { follow, refresh }) {
+export function openLocks(route, { prefixes, follow, refresh }) {
   const rows = new Map();
   const table = makeTable("Held locks", lockColumns, sort => change({ sort }));
   const groups = groupsTable(prefix => listAddress({ ...view, prefix, isGrouped: false }));
@@ -31,6 +33,7 @@ export function openLocks(route, { follow, refresh }) {
   const changed = gatherChanges(refresh, pause);
 
   let view = route;
+  let shownAddress = null;
   let wanted = pageSize;
   let told = null;
 
@@ -41,12 +44,28 @@ export function openLocks(route, { follow, refresh }) {
 
   async function read(signal) {
     const asked = view;
-    const overview = await readOverview(asked, wanted, signal);
-    if (asked === view) show(overview);
+    try {
+      const overview = await readOverview(asked, wanted, signal);
+      if (asked === view) show(overview);
+    } catch (problem) {
+      hideResultsOfOtherView();
+      throw problem;
+    }
+  }
+
+  // The previous results remain while the next ones load, which avoids flicker. After a failure, they would look like the results of the new search.
+  function hideResultsOfOtherView() {
+    if (shownAddress === null || shownAddress === listAddress(view)) return;
+    shownAddress = null;
+    table.element.hidden = groups.element.hidden = more.hidden = true;
+    empty.replaceChildren();
+    say(summary, "No data has been loaded for this search.");
+    trouble.forget();
   }
 
   function show(overview) {
-    const { locks, count } = overview;
+    const { locks } = overview;
+    shownAddress = listAddress(view);
     const names = new Set(locks.map(lock => lock.name));
     for (const name of rows.keys()) {
       if (!names.has(name)) rows.delete(name);
@@ -60,17 +79,28 @@ export function openLocks(route, { follow, refresh }) {
     groups.show(overview.groups);
     table.element.hidden = view.isGrouped || locks.length === 0;
     groups.element.hidden = !view.isGrouped || locks.length === 0;
-    more.hidden = view.isGrouped || locks.length >= count || wanted >= mostRows;
-    if (wasMore && more.hidden) table.body.lastElementChild?.querySelector("a").focus();
-    empty.replaceChildren(...(locks.length === 0 ? emptyState(view, overview.readAt !== null) : []));
+    more.hidden = !isCut(overview) || wanted >= mostRows;
+    if (wasMore && more.hidden) (view.isGrouped ? groups : table).element.querySelector("tbody tr:last-child a")?.focus();
+    empty.replaceChildren(...(locks.length === 0 ? emptyState(view, overview.readAt !== null, prefixes) : []));
     say(summary, summaryOf(overview));
-    const sentence = `${many(count, "lock")} held, ${many(overview.waiters, "waiter")}.`;
+    const sentence = `${many(overview.count, "lock")} held, ${many(overview.waiters, "waiter")}.`;
     if (told !== null && told !== sentence) announceSoon(() => told);
     told = sentence;
   }
 
-  function summaryOf({ locks, count, waiters, readAt, isComplete }) {
-    const shown = locks.length < count && !view.isGrouped ? ` The first ${number(locks.length)} are shown.` : "";
+  function isCut(overview) {
+    return view.isGrouped ? overview.groups.length < overview.groupCount : overview.locks.length < overview.count;
+  }
+
+  function describeCut(overview) {
+    if (!isCut(overview)) return "";
+    if (view.isGrouped) return ` The first ${number(overview.groups.length)} of ${many(overview.groupCount, "group")} are shown.`;
+    return ` The first ${number(overview.locks.length)} are shown.`;
+  }
+
+  function summaryOf(overview) {
+    const { count, waiters, readAt, isComplete } = overview;
+    const shown = describeCut(overview);
     const age = readAt === null ? Infinity : ageOf(Date.parse(readAt));
     const rest = readAt === null ? ", while the list of all locks is still being read" : !isComplete ? ". There are more locks than this service instance can list" : age > oldAfter ? `; the list of all locks is from ${time(new Date(readAt))}` : "";
     const scope = waiters > 0 ? " Waiter counts are per service instance." : "";
@@ -92,13 +122,14 @@ export function openLocks(route, { follow, refresh }) {
     view = next;
     search.show(next);
     table.markSort(next.sort);
+    if (trouble.isOutage) hideResultsOfOtherView();
     if (isElsewhere) follow(next.prefix);
     refresh();
   }
 
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: "Held locks" }), search.element),
-    summary, table.element, footnote, groups.element, empty, more);
+    summary, coverageNote(prefixes), table.element, footnote, groups.element, empty, more);
   table.element.hidden = groups.element.hidden = true;
   table.markSort(view.sort);
   return { element, title: "Held locks", prefix: view.prefix, read, take, due: changed, heard: event => event.type !== "refused" && changed(event.name) };

@@ -1,9 +1,7 @@
-// Keeps a page current. Reads at once, every second, and after a change, one read at a time.
+// Keeps data current. Reads immediately, at an interval, and after a change, one read at a time.
 
-const every = 1_000;
-
-/** read(signal) resolves when the page shows the new data. ended gets the error, or null. */
-export function keepFresh(read, ended) {
+/** read(signal) resolves when the new data is shown. ended receives the error or null, and the result of read. */
+export function keepFresh(read, ended, intervalMilliseconds = 1_000) {
   const stopped = new AbortController();
   let isReading = false;
   let isWanted = false;
@@ -15,15 +13,16 @@ export function keepFresh(read, ended) {
     clearTimeout(timer);
     isReading = true;
     let failure = null;
+    let result;
     try {
-      await read(stopped.signal);
+      result = await read(stopped.signal);
     } catch (error) {
       failure = error;
     }
     isReading = false;
     if (stopped.signal.aborted) return;
-    timer = setTimeout(now, every);
-    ended(failure);
+    timer = setTimeout(now, intervalMilliseconds);
+    ended(failure, result);
     if (isWanted) now();
   }
 

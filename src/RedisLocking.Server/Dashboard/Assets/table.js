@@ -38,7 +38,7 @@ export function makeTable(caption, columns, sortedBy = null) {
 }
 
 // By default, waiters and waits are sorted in descending order, and the other columns in ascending order.
-const largestFirst = new Set(["waiters", "age", "p50", "p99", "grants", "refusals"]);
+const largestFirst = new Set(["waiters", "age", "p50", "p99", "grants", "refusals", "cancellations"]);
 const isDescending = sort => largestFirst.has(sort) || (sort.startsWith("-") && !largestFirst.has(sort.slice(1)));
 
 /** A row with one list of nodes for each column. */

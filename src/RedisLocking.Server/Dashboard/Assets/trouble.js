@@ -4,6 +4,7 @@ import { time } from "./format.js";
 
 const banner = document.getElementById("trouble");
 let readAt = null;
+let shownProblem = null;
 
 export const trouble = {
   /** The state is unknown. The times stop, and the data is marked as old. */
@@ -11,23 +12,27 @@ export const trouble = {
     return document.body.classList.contains("old");
   },
 
-  over() {
-    readAt = new Date();
+  /** Called after a successful read, with the time at which the displayed data was read. */
+  over(dataReadAt) {
+    readAt = dataReadAt;
+    shownProblem = null;
     document.body.classList.remove("old");
     banner.hidden = true;
     say(banner, "");
   },
 
   is(problem) {
+    shownProblem = problem;
     const since = problem.isOutage && readAt !== null ? ` The data is out of date. It was read at ${time(readAt)}.` : "";
     document.body.classList.toggle("old", problem.isOutage);
     banner.hidden = false;
     say(banner, `${sentence(problem)}${since}`);
   },
 
-  /** Called when another page is shown, which has no data yet. */
+  /** Called when the page no longer shows any data. */
   forget() {
     readAt = null;
+    if (shownProblem !== null) this.is(shownProblem);
   },
 };
 

@@ -5,7 +5,8 @@ import { ageNodes, ownerNodes, placeNodes } from "./holder.js";
 import { makeRow, makeTable } from "./table.js";
 
 const columns = [["Owner", "who-cell"], ["Process", "place"], ["Waiting for", "number"]];
-const countingNote = "The count is per service instance. Each row is a queue entry of an instance or process, and can represent multiple requests.";
+const countingNote = "Each request that waits at this service instance has a row. A row of another process is its queue entry, which can represent "
+  + "multiple callers and keeps the label of the first one, even after that caller has left.";
 
 export function waitersTable() {
   const table = makeTable("Waiters in queue order", columns);
@@ -21,6 +22,7 @@ export function waitersTable() {
     table.element.hidden = queue.length === 0;
     const unlisted = waiters - queue.length;
     const more = unlisted > 0 ? `${many(unlisted, "more waiter")} not listed. ` : "";
+    note.classList.toggle("footnote", queue.length > 0);
     say(note, waiters === 0 ? "None in other processes." : more + countingNote);
   }
 

@@ -1,5 +1,6 @@
 // The page of the callers that wait for a lock while they hold others.
 import { readWaits } from "./api.js";
+import { accessClause, coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { duration, many } from "./format.js";
 import { ownerNodes, placeNodes } from "./holder.js";
@@ -10,16 +11,23 @@ import { arrange, makeRow, makeTable } from "./table.js";
 const title = "Lock waits";
 const columns = [["Waiter", "who-cell"], ["Holds", "name labelled"], ["Waits for", "name labelled"], ["Held by", "who-cell"], ["Waited", "number"]];
 const mostLines = 5; // A caller may hold a thousand locks.
+const scopeNote = "Callers of the .NET library that hold locks and have waited for another one for more than a moment. "
+  + "This page doesn't cover clients of the service, or their deadlocks, because the service can't determine which leases belong to one client.";
 
-export function openWaits() {
+export function openWaits(route, { prefixes }) {
   const table = makeTable("Waits, longest first", columns);
-  const summary = make("p", { className: "summary quiet", textContent: "Callers of the .NET library that hold locks and have waited for another one for more than a moment." });
-  const note = make("p", { className: "empty", hidden: true, textContent: "No caller waits for a lock while it holds another." });
+  const summary = make("p", { className: "summary quiet", textContent: scopeNote });
+  const limit = make("p", { className: "summary quiet", hidden: true, textContent: "Only the 1,000 longest waits in the store are considered." });
+  const note = make("p", {
+    className: "empty",
+    hidden: true,
+    textContent: `No caller of the .NET library waits for a lock${accessClause(prefixes)} while it holds another.`,
+  });
   let rows = [];
 
   // An unchanged wait keeps its row, and with it the focus and the selection. Waits have no id, and two of them may look the same.
   async function read(signal) {
-    const { waits } = await readWaits(signal);
+    const { waits, isComplete = true } = await readWaits(signal);
     const previous = Map.groupBy(rows, row => row.face);
     rows = waits.map(wait => {
       const face = JSON.stringify({ ...wait, waited: null, holders: wait.holders.map(holder => [holder.leaseId, holder.mode]) });
@@ -29,13 +37,14 @@ export function openWaits() {
     });
     arrange(table, rows.map(row => row.element));
     table.element.hidden = waits.length === 0;
+    limit.hidden = isComplete;
     note.hidden = waits.length > 0;
   }
 
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
-    summary, table.element, note);
+    summary, coverageNote(prefixes), limit, table.element, note);
   return { element, title, prefix: "", read, due() {}, heard() {} };
 }
 
