@@ -28,8 +28,17 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
         });
 
     [Fact]
-    public Task Response_is_sent_without_being_stored_when_the_lease_is_lost() =>
-        ShouldRespondAsync(ttl: TimeSpan.FromSeconds(10), maxOutage: Hour, _ => RejectWritesAsync());
+    public Task Response_is_stored_if_Redis_recovers_after_the_lease_has_expired() =>
+        ShouldRespondAsync(ttl: TimeSpan.FromSeconds(3), maxOutage: TimeSpan.FromSeconds(8), _ => RejectWritesAsync(), async _ =>
+        {
+            await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "0");
+
+            await Eventually.BecomesTrueAsync(IsResponseStoredAsync, "the response is stored");
+        });
+
+    [Fact]
+    public Task Response_is_sent_without_being_stored_when_MaxHold_is_reached() =>
+        ShouldRespondAsync(ttl: Hour, maxOutage: Hour, _ => RejectWritesAsync(), maxHold: TimeSpan.FromSeconds(10));
 
     [Fact]
     public Task Response_is_sent_without_being_stored_if_Redis_denies_the_write() =>
@@ -68,13 +77,15 @@ public sealed class ResponseRetryLimitTests : DedicatedRedisTestBase
 
     private async Task RejectWritesAsync() => await Server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
 
-    private async Task ShouldRespondAsync(TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault, Func<HttpClient, Task>? afterResponse = null)
+    private async Task ShouldRespondAsync(
+        TimeSpan ttl, TimeSpan maxOutage, Func<ILockProvider, Task> injectFault, Func<HttpClient, Task>? afterResponse = null, TimeSpan? maxHold = null)
     {
         var builder = Applications.CreateBuilder(new TrialSettings(Server.Endpoint, KeyPrefix: "locks", HasLongDeadline: false, HasLongLeases: false));
         builder.Services.Configure<RedisLockOptions>(options =>
         {
             options.Ttl = ttl;
             options.MaxOutage = maxOutage;
+            options.MaxHold = maxHold;
         });
         await using var app = builder.Build();
         app.MapPost("/warm-up", [Locked("warm-up")] () => "ready");
