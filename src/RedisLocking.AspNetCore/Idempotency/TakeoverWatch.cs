@@ -72,7 +72,10 @@ internal sealed class TakeoverWatch : IDisposable
             // A failed read doesn't show a takeover, so the handler continues, and the next poll tries again.
             var check = IsTakenOverAsync();
             await ((Task)check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (check is { IsCompletedSuccessfully: true, Result: true })
+            var isTakenOver = check is { IsCompletedSuccessfully: true, Result: true };
+
+            // A lost lease no longer signals its MaxHold, which must still limit the handler.
+            if (isTakenOver || _lease.FindProviderLease() is { HasMaxHoldElapsed: true })
             {
                 await _keyLost.CancelAsync().ConfigureAwait(false);
                 return;

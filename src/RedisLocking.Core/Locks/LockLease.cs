@@ -51,6 +51,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// </summary>
     public virtual bool IsLossUnintended => false;
 
+    /// <summary>Gets a value indicating whether MaxHold has elapsed since the acquisition. The value is valid only after an unintended loss.</summary>
+    public virtual bool HasMaxHoldElapsed => false;
+
     /// <summary>Gets the access that the lease provides.</summary>
     public abstract LockAccess Access { get; }
 

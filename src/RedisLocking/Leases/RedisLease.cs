@@ -125,6 +125,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     public override bool IsLossUnintended => _entry.Loss == LossCause.Expired || _entry.Loss == LossCause.Rejected;
 
+    public override bool HasMaxHoldElapsed => _entry.Host.Clock.Now - GrantedAt >= _entry.LeaseTerms.MaxHold;
+
     public override void RestartMinHold() => _minHoldDelay = MinHold is null ? TimeSpan.Zero : Host.Clock.Now - GrantedAt;
 
     /// <summary>Marks the lease as lost because its lock entry was lost.</summary>

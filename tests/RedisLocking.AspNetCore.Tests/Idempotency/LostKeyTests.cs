@@ -77,6 +77,22 @@ public sealed class LostKeyTests(RedisServerFixture redis)
     }
 
     [Fact]
+    public async Task MaxHold_cancels_a_handler_that_continues_after_Redis_has_lost_the_lock()
+    {
+        await using var app = await StartAsync(options =>
+        {
+            options.Ttl = ShortTtl;
+            options.MaxHold = ShortTtl + TimeSpan.FromSeconds(1);
+        });
+        var first = PayAsync(app);
+
+        await DeleteLockAsync(await _started.Task.WithTestTimeout());
+
+        (await first.GetStatusAsync()).ShouldBe(503);
+        _saves.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Handler_does_not_start_after_Redis_has_lost_the_lock()
     {
         var requests = 0;
