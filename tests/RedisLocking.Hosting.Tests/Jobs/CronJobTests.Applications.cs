@@ -52,29 +52,20 @@ public sealed partial class CronJobTests
         _runs.ShouldBe(["00:01 #1"]);
     }
 
-    [Fact]
-    public async Task Startup_fails_while_another_application_hosts_a_different_job_unless_Application_refers_to_it()
+    [Theory]
+    [InlineData("Shop")]
+    [InlineData("Billing")]
+    public async Task Startup_fails_while_a_different_job_class_has_the_name_unless_Application_refers_to_its_owner(string application)
     {
         await ReserveAsync("Billing");
 
-        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
+        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync(application, EachMinute));
         error.Message.ShouldContain("(Billing.Cleanup, Billing)");
         error.Message.ShouldContain("NamePrefix");
         error.Message.ShouldContain("set JobSchedulerOptions.Application to 'Billing'");
 
-        await using var renamed = await StartAsAsync("Shop", EachMinute, configureScheduler: options => options.Application = "Billing");
+        await using var renamed = await StartAsAsync(application, EachMinute, configureScheduler: options => options.Application = "Billing");
         await AdvanceAsync(1, renamed);
-        _runs.ShouldBe(["00:01 #1"]);
-    }
-
-    [Fact]
-    public async Task Application_can_rename_its_job_class()
-    {
-        await ReserveAsync("Shop");
-
-        await using var shop = await StartAsAsync("Shop", EachMinute);
-
-        await AdvanceAsync(1, shop);
         _runs.ShouldBe(["00:01 #1"]);
     }
 
