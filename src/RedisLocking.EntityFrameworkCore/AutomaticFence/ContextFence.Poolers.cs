@@ -60,7 +60,7 @@ internal sealed partial class ContextFence
         RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
 
     /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
-    private async Task CheckSynchronouslyAsync(List<HeldLock> locks, RowCheck check, TimeSpan? delay)
+    private async Task CheckSynchronouslyAsync(LockSet locks, RowCheck check, TimeSpan? delay)
     {
         if (delay > MaxSchedulingDelay)
             options.BlockingRequests.OnDelayedCheck();

@@ -1,7 +1,5 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Sql;
 
@@ -17,7 +15,7 @@ internal sealed class HeldLock
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> ByLease = [];
 
     private readonly DateTimeOffset _createdAt;
-    private ImmutableList<AutomaticFenceTransaction> _transactions = [];
+    private readonly List<AutomaticFenceTransaction> _transactions = [];
 
     private HeldLock(ILockLease lease, RunningRequest request)
     {
@@ -41,12 +39,12 @@ internal sealed class HeldLock
     /// Gets whether a context has recorded the fencing token in any fence table. For a specific table, use <see cref="LeaseFenceState.IsRecorded"/>. Both
     /// properties remain true after a rollback.
     /// </summary>
-    public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
+    public bool WasRecorded => LeaseFenceState.Exists(Lease, static state => state.IsRecorded);
 
     /// <summary>
     /// Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database, which is a later lease whose token is checked instead of this one.
     /// </summary>
-    public bool HasSuccessor => LeaseFenceState.GetAll(Lease).Any(static state => state.Successor is not null);
+    public bool HasSuccessor => LeaseFenceState.Exists(Lease, static state => state.Successor is not null);
 
     /// <summary>
     /// Gets or sets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
@@ -77,7 +75,7 @@ internal sealed class HeldLock
     public bool HasWritten { get; set; }
 
     /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
-    public bool MayHaveCommitted => HasWritten || LeaseFenceState.GetAll(Lease).Any(static state => state.HasGuarded);
+    public bool MayHaveCommitted => HasWritten || LeaseFenceState.Exists(Lease, static state => state.HasGuarded);
 
     /// <summary>Gets or sets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
     public bool HasUnprotectedRead { get; set; }
@@ -92,34 +90,58 @@ internal sealed class HeldLock
     public AutomaticFenceTransaction? WrittenIn { get; set; }
 
     /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
-    public bool HasIndependentCommits => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
+    public bool HasIndependentCommits => RunningRequest.Find(static request => request is RunningLease) is not null && IsUsedByRunningLease();
 
     public TimeProvider Time => Request.Transactions?.Time ?? TimeProvider.System;
 
     private DateTimeOffset Now => Time.GetUtcNow();
 
     /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
-    public static IEnumerable<HeldLock> From(RunningRequest request)
-    {
-        if (request is not { Lease: { } lease, Policy: { } policy } || !policy.CanGuard())
-            return [];
+    public static LockSet From(RunningRequest request) => RequestLocks.Find(request)?.Locks ?? [];
 
-        return lease.Flatten()
-            .Select(singleLease => ByLease.GetOrAdd(singleLease, static (singleLease, request) => new HeldLock(singleLease, request), request));
-    }
+    public static HeldLock GetOrCreate(ILockLease singleLease, RunningRequest request) =>
+        ByLease.GetOrAdd(singleLease, static (singleLease, request) => new HeldLock(singleLease, request), request);
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
     public static HeldLock From(ILockLease singleLease) => ByLease.TryGetValue(singleLease, out var held) ? held : throw new UnreachableException();
 
     /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
-    public static List<HeldLock> FromCurrentFlow() => [.. RunningRequest.InCurrentFlow().SelectMany(From)];
+    public static LockSet FromCurrentFlow()
+    {
+        LockSet locks = [];
+        foreach (var request in RunningRequest.InCurrentFlow().Reverse())
+            locks = RequestLocks.Find(request)?.CombineWith(locks) ?? locks;
+        return locks;
+    }
 
     /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
-    public void AddTransaction(AutomaticFenceTransaction transaction) =>
-        ImmutableInterlocked.Update(ref _transactions, static (current, added) => current.RemoveAll(other => !other.IsOpen).Add(added), transaction);
+    public void AddTransaction(AutomaticFenceTransaction transaction)
+    {
+        lock (_transactions)
+        {
+            _transactions.RemoveAll(static other => !other.IsOpen);
+            _transactions.Add(transaction);
+        }
+    }
 
-    public IEnumerable<AutomaticFenceTransaction> GetTransactionsOtherThan(AutomaticFenceTransaction transaction) =>
-        _transactions.Where(other => !other.IsSameAs(transaction));
+    public AutomaticFenceTransaction[] GetTransactionsOtherThan(AutomaticFenceTransaction transaction)
+    {
+        // This runs for each lock before each statement, so it allocates only if there is another transaction.
+        AutomaticFenceTransaction[] others = [];
+        lock (_transactions)
+        {
+            foreach (var other in _transactions)
+            {
+                if (!other.IsSameAs(transaction))
+                    others = [.. others, other];
+            }
+        }
 
-    public bool HasOpenTransactionOtherThan(AutomaticFenceTransaction transaction) => GetTransactionsOtherThan(transaction).Any(static other => other.IsOpen);
+        return others;
+    }
+
+    public bool HasOpenTransactionOtherThan(AutomaticFenceTransaction transaction) =>
+        Array.Exists(GetTransactionsOtherThan(transaction), static other => other.IsOpen);
+
+    private bool IsUsedByRunningLease() => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
 }

@@ -12,6 +12,22 @@ internal sealed class KnownRows(IRelationalConnection connection)
     // Identifies the database that the cached states belong to.
     private (string? ContextConnectionString, string DriverConnectionString, string Database) _location;
 
+    // The arguments of the last successful call to AreRecorded, so that consecutive commands of a request don't examine each lock.
+    private (LockSet? Locks, AutomaticFenceTransaction? Transaction) _lastRecorded;
+
+    /// <summary>Determines whether the tokens of all locks are known to be recorded, and none of them has a successor that must be checked instead.</summary>
+    public bool AreRecorded(LockSet locks, AutomaticFenceTransaction? transaction)
+    {
+        ClearIfDatabaseChanged();
+        if (_lastRecorded == (locks, transaction))
+            return true;
+
+        var areRecorded = locks.TrueForAll(held => GetState(held, transaction) >= RowState.Recorded && !held.HasSuccessor);
+        if (areRecorded)
+            _lastRecorded = (locks, transaction);
+        return areRecorded;
+    }
+
     /// <summary>Gets the state of a row. A state that was reached in a transaction applies only in that transaction, which can be rolled back.</summary>
     public RowState GetState(HeldLock held, AutomaticFenceTransaction? transaction)
     {
@@ -23,18 +39,27 @@ internal sealed class KnownRows(IRelationalConnection connection)
         return isValid ? row.State : RowState.Unknown;
     }
 
-    public void SetState(HeldLock held, RowState state, AutomaticFenceTransaction? transaction)
+    public void SetState(LockSet locks, RowState state, AutomaticFenceTransaction? transaction)
     {
+        if (locks.Count == 0)
+            return;
+
         // Remove the leases of completed requests, so that a long-lived context doesn't retain every lease that it has worked under.
-        var completedLocks = _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList();
+        var completedLocks = _rows.Keys.Where(other => other.Request.HasEnded).ToList();
         foreach (var completed in completedLocks)
             _rows.Remove(completed);
 
-        _rows[held] = (state, transaction);
+        foreach (var held in locks)
+            _rows[held] = (state, transaction);
+        _lastRecorded = default;
     }
 
     /// <summary>Clears the cache, because the context might have switched to another schema, or its transaction might have lost its row locks.</summary>
-    public void Clear() => _rows.Clear();
+    public void Clear()
+    {
+        _rows.Clear();
+        _lastRecorded = default;
+    }
 
     // An application can switch a context to the database of another tenant, through EF Core or through the driver.
     private void ClearIfDatabaseChanged()

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Data.Common;
 using System.Runtime.CompilerServices;
@@ -9,10 +8,12 @@ namespace RedisLocking.Sql;
 /// Tracks, for one lease and one fence table, whether the lease's fencing token has been recorded and which transactions have locked its row. The state is
 /// shared by all connections, so that the transactions of one lease can avoid deadlocking with each other. Such a transaction is called a holder of the row.
 /// </summary>
-internal sealed class LeaseFenceState
+/// <param name="location">Identifies the fence table among all databases.</param>
+internal sealed class LeaseFenceState(string location)
 {
-    private static readonly ConditionalWeakTable<ILockLease, ConcurrentDictionary<string, LeaseFenceState>> ByLease = [];
+    private static readonly ConditionalWeakTable<ILockLease, List<LeaseFenceState>> ByLease = [];
 
+    private readonly string _location = location;
     private ImmutableList<RowHolder> _holders = [];
 
     /// <summary>Gets or sets whether an EF Core context has recorded the lease's fencing token. It remains true even if that write is rolled back.</summary>
@@ -27,19 +28,51 @@ internal sealed class LeaseFenceState
     /// </summary>
     public ILockLease? Successor { get; set; }
 
-    public static LeaseFenceState GetOrCreate(ILockLease singleLockLease, DbConnection connection, SqlTable table) =>
-        ByLease.GetOrCreateValue(singleLockLease).GetOrAdd(table.GetLocation(connection), static _ => new LeaseFenceState());
+    public static LeaseFenceState GetOrCreate(ILockLease singleLockLease, DbConnection connection, SqlTable table)
+    {
+        var tableLocation = table.GetLocation(connection);
+        var states = ByLease.GetOrAdd(singleLockLease, static _ => []);
+        lock (states)
+        {
+            foreach (var state in states)
+            {
+                if (state._location == tableLocation)
+                    return state;
+            }
 
-    /// <summary>Returns the state of the lease in every fence table that it has used.</summary>
-    public static IEnumerable<LeaseFenceState> GetAll(ILockLease singleLockLease) =>
-        ByLease.TryGetValue(singleLockLease, out var states) ? states.Select(static pair => pair.Value) : [];
+            var created = new LeaseFenceState(tableLocation);
+            states.Add(created);
+            return created;
+        }
+    }
+
+    /// <summary>Determines whether the state of the lease meets a condition in any fence table that the lease has used.</summary>
+    public static bool Exists(ILockLease singleLockLease, Predicate<LeaseFenceState> match)
+    {
+        if (!ByLease.TryGetValue(singleLockLease, out var states))
+            return false;
+
+        lock (states)
+            return states.Exists(match);
+    }
 
     /// <summary>Adds a transaction that has locked the row, and removes those that no longer have their row lock.</summary>
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(
         ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
 
     /// <summary>Returns the transactions on other connections that have locked the row.</summary>
-    public IEnumerable<RowHolder> GetOtherHolders(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
+    public RowHolder[] GetOtherHolders(DbConnection connection)
+    {
+        // This runs for each lock before each commit, so it allocates only if there is another holder.
+        RowHolder[] others = [];
+        foreach (var holder in _holders)
+        {
+            if (holder.Connection != connection && holder.HoldsRow())
+                others = [.. others, holder];
+        }
+
+        return others;
+    }
 
     /// <summary>
     /// Returns the results of <see cref="GetOtherHolders"/>, except for transactions that, according to the database server, haven't written to this table.

@@ -12,14 +12,18 @@ internal sealed class LocalTransaction : FencedTransaction
         : base(connection, transaction) => _transaction = transaction;
 
     // Compare the connection too, because Npgsql reuses the transaction object for the next user of the physical connection.
-    public override bool IsOpen => Find(_transaction)?.Connection == Connection;
+    public override bool IsOpen => FindOpenConnection(_transaction) == Connection;
 
     public override bool IsSerializable => IsOpen && _transaction.IsolationLevel == IsolationLevel.Serializable;
 
     /// <summary>
     /// Returns a wrapper for the transaction, or null if it has completed. Drivers would autocommit the statements of a completed transaction.
     /// </summary>
-    public static LocalTransaction? Find(DbTransaction transaction)
+    public static LocalTransaction? Find(DbTransaction transaction) =>
+        FindOpenConnection(transaction) is { } connection ? new LocalTransaction(connection, transaction) : null;
+
+    /// <summary>Returns the connection of the transaction, or null if the transaction has completed.</summary>
+    public static DbConnection? FindOpenConnection(DbTransaction transaction)
     {
         try
         {
@@ -30,7 +34,7 @@ internal sealed class LocalTransaction : FencedTransaction
 
             // Npgsql retains the connection of a completed transaction, but its IsolationLevel getter throws. The property is read only to detect that.
             _ = transaction.IsolationLevel;
-            return new LocalTransaction(connection, transaction);
+            return connection;
         }
         catch (InvalidOperationException)
         {

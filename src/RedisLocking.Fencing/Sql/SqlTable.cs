@@ -13,6 +13,7 @@ internal sealed class SqlTable
     private readonly TableName _name;
     private readonly string _kind;
     private readonly string _remedy;
+    private Location? _lastLocation;
 
     private SqlTable(TableName name, SqlFenceDialect dialect, string keyColumn, string kind, string remedy)
     {
@@ -51,7 +52,20 @@ internal sealed class SqlTable
         new(name, dialect, keyColumn: "name", kind: "response table", remedy ?? GetDefaultRemedy(nameof(SqlAnswerStore)));
 
     /// <summary>Returns a string that identifies the table among all databases. The connection must be open.</summary>
-    public string GetLocation(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
+    public string GetLocation(DbConnection connection)
+    {
+        // The result is cached, because each check needs it for each lock.
+        var server = connection.DataSource;
+        var database = connection.Database;
+        var location = _lastLocation;
+        if (location is null || location.Server != server || location.Database != database)
+        {
+            location = new Location(server, database, $"{server}\n{database}\n{Identity}");
+            _lastLocation = location;
+        }
+
+        return location.Text;
+    }
 
     /// <summary>Replaces the table placeholder in a statement, including where it appears in a string literal.</summary>
     public string Fill(string statement) => statement
@@ -149,4 +163,6 @@ internal sealed class SqlTable
 
         _verifiedDatabases[location] = true;
     }
+
+    private sealed record Location(string Server, string Database, string Text);
 }
