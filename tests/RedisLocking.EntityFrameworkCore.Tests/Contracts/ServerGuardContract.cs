@@ -78,37 +78,59 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     [Fact]
     public async Task Paused_holder_blocks_the_next_one_only_for_its_TTL()
     {
+        // On MySQL, the next holder can't terminate a transaction, so the application sets a limit.
+        var lease = Lease with { Ttl = TimeSpan.FromSeconds(3) };
+        Scope = NewScope(options => options.IdleLimit = Database.IsMySql ? lease.Ttl : null);
+
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
-            // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
-            await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
+            // This waits for the fence row until the handler's transaction is terminated.
+            await BuyElsewhereAsync(lease.Next).WithTestTimeout();
             await BuyAsync(Db);
-        }, Lease with { Ttl = TimeSpan.FromSeconds(3) }));
+        }, lease));
 
         await RunAsync(_ => BuyAsync(Db), Lease.Next);
         await StockShouldBeAsync(98);
     }
 
     [Fact]
+    public async Task Healthy_handler_can_be_idle_for_longer_than_its_TTL()
+    {
+        await RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            await Task.Delay(TimeSpan.FromSeconds(2.5));
+            await BuyAsync(Db);
+        }, Lease with { Ttl = TimeSpan.FromSeconds(1) });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
     public async Task Idle_timeout_does_not_hide_the_exception_of_the_handler()
     {
+        Scope = NewScope(options => options.IdleLimit = TimeSpan.FromSeconds(3));
+
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
-            // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
+            // This waits for the fence row until the idle limit terminates the handler's transaction.
             await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             throw new FormatException();
-        }, Lease with { Ttl = TimeSpan.FromSeconds(3) }));
+        }));
 
         await RunAsync(_ => BuyAsync(Db), Lease.Next);
         await StockShouldBeAsync(98);
     }
 
-    // Without the option, the limit is the lease's TTL of 7 seconds. An option of -1 represents an infinite limit, which leaves the setting unchanged.
+    // An option of -1 represents an infinite limit. Like the default, it leaves the setting unchanged.
     [Theory]
-    [InlineData(null, 7)]
-    [InlineData(9, 9)]
-    [InlineData(-1, null)]
-    public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? optionSeconds, int? expectedSeconds)
+    [InlineData(null, null, true)]
+    [InlineData(9, 9, true)]
+    [InlineData(-1, null, true)]
+    [InlineData(null, null, false)]
+    [InlineData(9, 9, false)]
+    [InlineData(-1, null, false)]
+    public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? optionSeconds, int? expectedSeconds, bool isGuarded)
     {
         TimeSpan? idleLimit = optionSeconds switch
         {
@@ -120,14 +142,18 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         await Db.Database.OpenConnectionAsync();
         var original = await ReadIdleLimitAsync();
 
-        await using (var transaction = await Db.Database.BeginTransactionAsync())
+        foreach (var commits in new[] { true, false })
         {
-            await Db.GuardAsync(Lease with { Ttl = TimeSpan.FromSeconds(7) });
-            (await ReadIdleLimitAsync()).ShouldBe(expectedSeconds ?? original);
-            await transaction.CommitAsync();
-        }
+            await using (var transaction = await Db.Database.BeginTransactionAsync())
+            {
+                await (isGuarded ? Db.GuardAsync(Lease) : Lease.RunWithFenceAsync(() => BuyInBulkAsync(Db)));
+                (await ReadIdleLimitAsync()).ShouldBe(expectedSeconds ?? original);
+                if (commits)
+                    await transaction.CommitAsync();
+            }
 
-        (await ReadIdleLimitAsync()).ShouldBe(original);
+            (await ReadIdleLimitAsync()).ShouldBe(original);
+        }
 
         async Task<int> ReadIdleLimitAsync()
         {
