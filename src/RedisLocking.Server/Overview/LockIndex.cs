@@ -167,4 +167,5 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
 /// <param name="Waiters">The number of waiters for these locks.</param>
 /// <param name="FirstLocks">The first locks in the order of the search.</param>
 /// <param name="Groups">The top groups, ordered by the number of waiters and then by the number of locks.</param>
+/// <param name="GroupCount">The number of groups, including those that <paramref name="Groups"/> omits.</param>
 internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> FirstLocks, IReadOnlyList<LockGroup> Groups, int GroupCount);

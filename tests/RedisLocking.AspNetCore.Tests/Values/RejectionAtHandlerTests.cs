@@ -78,7 +78,11 @@ public sealed class RejectionAtHandlerTests
     [Fact]
     public async Task Request_delegate_does_not_run_without_a_value_and_its_other_lock_is_released()
     {
-        RequestDelegate handler = _ => Task.FromResult(_hasRun = true);
+        RequestDelegate handler = _ =>
+        {
+            _hasRun = true;
+            return Task.CompletedTask;
+        };
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", handler).RequireLock("books", "tenant:{header:X-Tenant|trim}"));
 
         await (await app.Http.PostAsync("", content: null)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);

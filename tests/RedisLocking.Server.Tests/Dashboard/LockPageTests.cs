@@ -209,7 +209,8 @@ public sealed class LockPageTests(DashboardBrowser browser)
         {
             var headers = page.Page.GetByRole(AriaRole.Columnheader, new() { Name = "Owner" });
             await Expect(headers).ToHaveCountAsync(2);
-            foreach (var width in new[] { 710, 1_100, 900, 768 })
+            int[] windowWidths = [710, 1_100, 900, 768];
+            foreach (var width in windowWidths)
             {
                 await page.Page.SetViewportSizeAsync(width, 900);
                 var widths = await headers.EvaluateAllAsync<int[]>("headers => headers.map(header => header.offsetWidth)");

@@ -1,5 +1,4 @@
 using System.Globalization;
-using RedisLocking.Tests.Connections;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.HoldOffs;
