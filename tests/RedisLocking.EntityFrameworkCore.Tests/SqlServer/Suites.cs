@@ -85,6 +85,14 @@ public sealed class SqlServerServerLockedWriteTests(Databases databases) : Serve
 
 [Trait("Category", "Databases")]
 [Tier.System]
+public sealed class SqlServerCartFenceTests(Databases databases) : CartFenceContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class SqlServerJobFenceTests(Databases databases) : JobFenceContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
 public sealed class SqlServerOracleTests : OracleTests
 {
     public SqlServerOracleTests(Databases databases)
