@@ -22,7 +22,7 @@ internal static class MongoDocuments
     public static void Map(WebApplication app, IMongoClient client, IMongoCollection<User> users)
     {
         #region mongodb-transaction
-        app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}", WhenValueIsMissing = WhenValueIsMissing.Reject)] async (
+        app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}")] async (
             User user, ILockLease lease, HttpContext context, MongoFence fence, MongoAnswerStore responseStore) =>
         {
             var email = user.Email.Trim().ToLowerInvariant();
