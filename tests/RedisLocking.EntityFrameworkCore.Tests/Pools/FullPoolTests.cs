@@ -120,7 +120,7 @@ public sealed class FullPoolTests(Databases databases) : PooledShopTest(database
 
         Log.CountEvent(LogEventIds.ThreadBlockedByCheck).ShouldBe(1);
         Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
-        Log.Count("previous holder. Set IdleLimit").ShouldBe(2);
+        Log.Count("previous holder. That holder is still active").ShouldBe(2);
 
         await using (await PauseHolderAsync(OtherProductId, TimeSpan.FromSeconds(1)))
             await CreateShop(Database).InsertAsync(HandlerStyle.DapperWithoutTransaction, OtherProductId);
