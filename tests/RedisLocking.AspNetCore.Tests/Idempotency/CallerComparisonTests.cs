@@ -54,6 +54,7 @@ public sealed class CallerComparisonTests
     [InlineData(OrderNumber, "Host: backend#", "X-Forwarded-Host: shop.test", "X-Forwarded-For: 192.0.2.#")]
     [InlineData(OrderNumber, "X-Original-Host: backend#", "X-Original-For: 192.0.2.1:500#", "X-Real-IP: 192.0.2.#")]
     [InlineData(OrderNumber, "traceparent: #", "X-Request-Id: #", "X-Retry-Count: #", "X-Timestamp: #", "User-Agent: app/#")]
+    [InlineData(OrderNumber, "X-Amz-Cf-Id: #", "X-Azure-ClientIP: 192.0.2.#", "X-Varnish: #", "x-datadog-parent-id: #", "newrelic: #")]
     [InlineData(OrderNumber, "Cookie: guest=7; _ga=#; AWSALB=#")]
     public async Task Retry_is_replayed_despite_values_that_change_between_attempts(string key, params string[] headers)
     {
