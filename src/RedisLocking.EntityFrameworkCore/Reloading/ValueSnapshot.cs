@@ -51,21 +51,21 @@ internal sealed class ValueSnapshot
         if (!HasStoredForm(property))
             return false;
 
-        return GetFingerprint(property, left) is { } fingerprint && AreFingerprintsEqual(fingerprint, GetFingerprint(property, right));
+        return GetFingerprint(property, left) is { } fingerprint && AreFingerprintsEqual(property, fingerprint, GetFingerprint(property, right));
     }
 
     /// <summary>
     /// Returns whether the value has a stable fingerprint. An encrypting converter can return a different result each time, so two reads might always differ.
     /// </summary>
     public static bool IsComparable(IProperty property, object? value) =>
-        !CanHideChanges(property) || AreFingerprintsEqual(GetFingerprint(property, value), GetFingerprint(property, value));
+        !CanHideChanges(property) || AreFingerprintsEqual(property, GetFingerprint(property, value), GetFingerprint(property, value));
 
     /// <summary>Determines whether a value equals the one that this snapshot was taken of, as it was at that time.</summary>
     public bool Matches(object? value)
     {
         if (_fingerprint is null)
             return AreEqual(Property, _copy, value);
-        if (AreFingerprintsEqual(_fingerprint, GetFingerprint(Property, value)))
+        if (AreFingerprintsEqual(Property, _fingerprint, GetFingerprint(Property, value)))
             return true;
 
         // Different fingerprints prove a change only if the fingerprint is stable. Otherwise, fall back to EF Core's comparer.
@@ -74,10 +74,32 @@ internal sealed class ValueSnapshot
 
     // Determines whether the database representation of a value can be computed. JSON columns are included, because Npgsql maps any class to JSON without a
     // converter.
-    private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])
-        || property.FindRelationalTypeMapping() is { Converter: not null } or { StoreType: "json" or "jsonb" };
+    private static bool HasStoredForm(IProperty property) =>
+        property.ClrType == typeof(byte[]) || property.FindRelationalTypeMapping() is { Converter: not null } || IsJsonColumn(property);
 
-    private static bool AreFingerprintsEqual(object? left, object? right) => StructuralComparisons.StructuralEqualityComparer.Equals(left, right);
+    private static bool IsJsonColumn(IProperty property) => property.FindRelationalTypeMapping() is { StoreType: "json" or "jsonb" };
+
+    private static bool AreFingerprintsEqual(IProperty property, object? left, object? right)
+    {
+        if (StructuralComparisons.StructuralEqualityComparer.Equals(left, right))
+            return true;
+
+        return IsJsonColumn(property) && left is string leftJson && right is string rightJson && IsSameJson(leftJson, rightJson);
+    }
+
+    // The database can reorder the keys of a JSON value and change its white space.
+    private static bool IsSameJson(string left, string right)
+    {
+        try
+        {
+            return JsonElement.DeepEquals(JsonElement.Parse(left), JsonElement.Parse(right));
+        }
+        catch (JsonException)
+        {
+            // The application has assigned text that isn't JSON, which can't equal a stored value.
+            return false;
+        }
+    }
 
     private static object? GetFingerprint(IProperty property, object? value)
     {
