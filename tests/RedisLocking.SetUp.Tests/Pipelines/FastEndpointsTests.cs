@@ -65,7 +65,7 @@ public sealed class FastEndpointsTests
     [Theory]
     [InlineData("once", null, 400, 200)]
     [InlineData("once", "blocked", 403, 200)]
-    [InlineData("once", "unknown", 404, 404)]
+    [InlineData("once", "unknown", 404, 422)] // The 404 is stored, and belongs to another tenant.
     [InlineData("at-most-once", null, 400, 200)]
     [InlineData("at-most-once", "blocked", 403, 200)]
     public async Task FastEndpoints_rejection_is_stored_only_when_it_comes_from_the_handler(

@@ -51,13 +51,13 @@ public sealed class SampleLogTests(RedisServerFixture redis) : IDisposable
 
     // Shows that the other tests would detect a warning.
     [Fact]
-    public async Task Sample_logs_a_warning_for_a_misspelled_setting()
+    public async Task Sample_logs_a_warning_for_an_unknown_setting()
     {
-        var command = CreateCommand("DocumentEditor", usesRedis: true, "--urls=http://127.0.0.1:0", "--RedisLocking:KeyPrefx=editor");
+        var command = CreateCommand("DocumentEditor", usesRedis: true, "--urls=http://127.0.0.1:0", "--RedisLocking:Deadlocks:Color=red");
         var (process, _) = await ServerProcess.StartWebAppAsync(command);
         await using var application = process;
 
-        (await application.StopAndFindLibraryWarningsAsync()).ShouldHaveSingleItem().ShouldContain("KeyPrefx");
+        (await application.StopAndFindLibraryWarningsAsync()).ShouldHaveSingleItem().ShouldContain("Color");
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
