@@ -121,8 +121,12 @@ internal sealed class Fleet : IAsyncDisposable
 
     private async Task StopAsync(int slot)
     {
-        if (_hosts[slot]?.Server is { } server)
+        if (_hosts[slot] is { Server: { } server } host)
+        {
+            await host.Stopping;
             await server.DisposeAsync();
+        }
+
         _hosts[slot] = null;
     }
 
@@ -150,17 +154,20 @@ internal sealed class Fleet : IAsyncDisposable
             return;
 
         Interruptions++;
+        if (outcome == RunOutcome.Stop)
+            host.Stopping = host.Server!.StopAsync();
         host.Exiting.SetResult();
         if (outcome == RunOutcome.Kill)
             _locks.Lose(Name);
-        else
-            host.Server!.RequestStop();
         await Task.Delay(Timeout.Infinite, cancellationToken);
     }
 
     private sealed record Host(Release Release, SleepDetectingClock Time)
     {
         public CronServer? Server { get; set; }
+
+        /// <summary>Gets or sets the shutdown that interrupts a run, whose timeout has already elapsed.</summary>
+        public Task Stopping { get; set; } = Task.CompletedTask;
 
         public OldScheduler? Old { get; set; }
 
