@@ -13,6 +13,8 @@ internal static class EndpointExtensions
     public static bool IsHubOrGrpc(this Endpoint endpoint) =>
         endpoint.Metadata.Any(static item => item is HubMetadata || GrpcMethods.IsMetadata(item));
 
+    public static bool IsFenced(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
+
     public static bool IsBlazorPage(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 
     /// <summary>Adds a filter to a controller action or a Razor Page. MVC caches the filters on the first request, so a later call has no effect.</summary>

@@ -46,7 +46,7 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
             AppliedRequestLimitFilter.AddTo(endpoint);
         }
 
-        if (FencedEndpoints.IsFenced(endpoint))
+        if (endpoint.IsFenced())
             endpoint.AddFilter(HandlerFailureFilter.Instance);
         return endpoint.With(run: null, new ArgumentCheckMetadata());
     }

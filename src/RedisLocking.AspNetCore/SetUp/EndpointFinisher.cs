@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Mvc.Abstractions;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -17,7 +16,7 @@ internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteSele
     public static bool NeedsMiddleware(Endpoint endpoint) =>
         EffectiveLock.Find(endpoint.Metadata) is not null
         || IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null
-        || FencedEndpoints.IsFenced(endpoint);
+        || endpoint.IsFenced();
 
     /// <summary>Adds the attributes that apply to the endpoint but are missing from its metadata. Returns the same instance if there are none.</summary>
     public Endpoint AddAttributes(Endpoint endpoint) => EffectiveLock.AddRequestClassLock(selections.ApplyConventions(endpoint));
