@@ -61,7 +61,8 @@ internal sealed partial class LockTable
     /// Queues a waiter for one of the multiple locks that it needs. The waiter might already have its result when this method returns. Returns a
     /// conflict if the attempt fails without a call to Redis, and otherwise null.
     /// </summary>
-    public LockAttempt? Enqueue(RedisLock redisLock, bool isLastAttempt, Waiter waiter)
+    /// <remarks>If <paramref name="wasJustHeld"/> is true, a new coordinator joins the queue in Redis without making an attempt first.</remarks>
+    public LockAttempt? Enqueue(RedisLock redisLock, bool isLastAttempt, bool wasJustHeld, Waiter waiter)
     {
         LockCoordinator? coordinator;
         Step step;
@@ -72,6 +73,8 @@ internal sealed partial class LockTable
             if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn);
             step = Join_NeedsGate(stripe, redisLock.Kind, redisLock.Keys, redisLock.Terms, waiter, isLastAttempt, ref coordinator);
+            if (step.Action == Step.StepAction.Attempt && wasJustHeld && !isLastAttempt)
+                step = coordinator.StartInQueue_NeedsGate();
         }
 
         coordinator.Execute(step);
@@ -102,28 +105,18 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>
-    /// Adds a waiter if this process already has a shared coordinator or a permit queue for the lock. Returns false if it has neither, or if the name
-    /// is in use for a different lock type. A permit that is held without other local waiters has no queue.
-    /// </summary>
-    public bool TryJoin(RedisLock redisLock, Waiter waiter)
+    /// <summary>Returns how this process is using a lock. A permit that is held without other local waiters isn't detected.</summary>
+    public LocalUse GetUse(RedisLock redisLock)
     {
-        LockCoordinator? coordinator;
-        Step joined;
         var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            coordinator = FindAnyKind_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
-            if (coordinator is not null && coordinator.IsFor(redisLock.Kind))
-                joined = coordinator.Join_NeedsGate(waiter, redisLock.Terms, isLastAttempt: false);
-            else if (redisLock.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(redisLock.Kind, redisLock.Name) is { } queue)
-                joined = queue.Join_NeedsGate(waiter, redisLock.Kind, redisLock.Terms, out coordinator);
-            else
-                return false;
-        }
+            if (redisLock.Kind.IsSharedInProcess && stripe.Shared.TryGetValue(redisLock.Name, out var coordinator))
+                return coordinator.IsContended_NeedsGate() ? LocalUse.Contended : LocalUse.InUse;
 
-        coordinator.Execute(joined);
-        return true;
+            var hasQueue = redisLock.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(redisLock.Kind, redisLock.Name) is not null;
+            return hasQueue ? LocalUse.InUse : LocalUse.None;
+        }
     }
 
     /// <summary>Returns whether this process already has a shared coordinator for the lock. If so, a new caller must go through that coordinator.</summary>

@@ -42,7 +42,8 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         {
             _queue = queue;
             _isDeadlockRecorded = false;
-            var startedAt = blocked.Acquired is [.., var lastAcquired] ? lastAcquired.GrantedAt : waiter.StartedAt;
+            var lastAcquiredAt = blocked.Acquired is [.., var lastAcquired] ? lastAcquired.GrantedAt : TimeSpan.MinValue;
+            var startedAt = lastAcquiredAt > waiter.StartedAt ? lastAcquiredAt : waiter.StartedAt;
             _since = clock.ToLatestServerTime(startedAt);
             var timeUntilDue = WaitRecord.GetTimeUntilDue(waiter.Wait);
             _due = timeUntilDue is null ? null : clock.ToEarliestServerTime(waiter.StartedAt + timeUntilDue.Value);

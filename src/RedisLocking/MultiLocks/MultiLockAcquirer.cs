@@ -29,6 +29,9 @@ internal sealed class MultiLockAcquirer(
 
     public LockTable Table => table;
 
+    /// <summary>Gets whether the server is known to accept the keys of any locks in one call.</summary>
+    public bool CanShareAnyCall => runner.Connection.Cluster.IsKnownToBeStandalone;
+
     /// <summary>
     /// Acquires all of the locks or none of them. Returns null if the locks must be acquired one at a time instead. That's the case if the server can't
     /// accept their keys in one call, or if this process already has a coordinator for one of them. However, if that coordinator is for the same lock
@@ -36,6 +39,38 @@ internal sealed class MultiLockAcquirer(
     /// </summary>
     public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks, CancellationToken cancellationToken)
     {
+        var participants = AddParticipants(locks, cancellationToken, out var knownConflict);
+        if (participants.Count < locks.Count)
+        {
+            Withdraw(participants);
+            return knownConflict is { } conflict ? MultiLockAttempt.Conflict(locks[participants.Count].Name, conflict.RetryAfter) : null;
+        }
+
+        var result = await AcquireAsync(participants, allowsPartial: false, tokenCount: 1, cancellationToken).ConfigureAwait(false);
+        if (result is not { } attempt)
+            return null;
+        return attempt.Busy is { } busy ? MultiLockAttempt.Conflict(busy.Name, busy.RetryAfter) : MultiLockAttempt.Acquired(attempt.Leases);
+    }
+
+    /// <summary>
+    /// Acquires the locks that precede the first one that is held, or for which this process already has a coordinator. Returns null if the locks must
+    /// be acquired one at a time instead.
+    /// </summary>
+    /// <param name="locks">The locks in acquisition order.</param>
+    /// <param name="tokenCount">The number of fencing tokens to reserve for each mutex, so that it can pass to local waiters.</param>
+    /// <param name="cancellationToken">A token that cancels the acquisition if the process is overloaded.</param>
+    public ValueTask<JointAttempt?> AcquireUntilBusyAsync(IReadOnlyList<RedisLock> locks, int tokenCount, CancellationToken cancellationToken)
+    {
+        var participants = AddParticipants(locks, cancellationToken, out _);
+        if (participants.Count == 0)
+            return new(new JointAttempt(Leases: [], Busy: null));
+        return AcquireAsync(participants, allowsPartial: true, tokenCount, cancellationToken);
+    }
+
+    /// <summary>Adds a coordinator for each lock, and stops at the first lock for which this process already has one.</summary>
+    private List<Participant> AddParticipants(IReadOnlyList<RedisLock> locks, CancellationToken cancellationToken, out LockAttempt? knownConflict)
+    {
+        knownConflict = null;
         var startedAt = Now;
         var participants = new List<Participant>(locks.Count);
         try
@@ -43,15 +78,10 @@ internal sealed class MultiLockAcquirer(
             foreach (var redisLock in locks)
             {
                 var caller = new Caller(TimeSpan.Zero, OnConflict.ReturnNull, cancellationToken) { StartedAt = startedAt };
-                var coordinator = table.TryAddCoordinator(redisLock, caller, out var knownConflict);
-                if (coordinator is not null)
-                {
-                    participants.Add(new Participant(redisLock, coordinator, caller));
-                    continue;
-                }
-
-                Withdraw(participants);
-                return knownConflict is { } conflict ? MultiLockAttempt.Conflict(redisLock.Name, conflict.RetryAfter) : null;
+                var coordinator = table.TryAddCoordinator(redisLock, caller, out knownConflict);
+                if (coordinator is null)
+                    break;
+                participants.Add(new Participant(redisLock, coordinator, caller));
             }
         }
         catch (ObjectDisposedException)
@@ -60,18 +90,23 @@ internal sealed class MultiLockAcquirer(
             throw;
         }
 
-        MultiLockAttempt? conflictAttempt = null;
-        var deadline = startedAt + operationDeadline;
+        return participants;
+    }
+
+    private async ValueTask<JointAttempt?> AcquireAsync(List<Participant> participants, bool allowsPartial, int tokenCount, CancellationToken cancellationToken)
+    {
+        BusyLock? busy = null;
+        var deadline = participants[0].Caller.StartedAt + operationDeadline;
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
-            if (!CanShareCall(locks))
+            if (!CanShareCall(participants))
             {
                 Withdraw(participants);
                 return null;
             }
 
-            conflictAttempt = await SendAsync(participants, deadline, cancellationToken).ConfigureAwait(false);
+            busy = await SendAsync(participants, allowsPartial, tokenCount, deadline, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -80,7 +115,7 @@ internal sealed class MultiLockAcquirer(
             // If the coordinators retried independently, two requests could each acquire one of the locks, and both would fail.
             var continuesInOrder = failure is { MayBeLocal: true, MayHaveRun: false }
                 && RequestAcquisition.IsInProgress
-                && locks[0].Kind.CanWaitOutOverload(waited: TimeSpan.Zero);
+                && participants[0].Lock.Kind.CanWaitOutOverload(waited: TimeSpan.Zero);
             if (continuesInOrder)
             {
                 Withdraw(participants);
@@ -91,33 +126,31 @@ internal sealed class MultiLockAcquirer(
                 participant.FailAttempt(failure, deadline);
         }
 
-        if (conflictAttempt is not null)
-            return conflictAttempt;
-
-        // Either all coordinators have received a grant, or at least one has received a failure. Their callers' tasks report the outcome.
-        return await GetOutcomeAsync(participants).ConfigureAwait(false);
+        // Each coordinator has received a grant or a failure, or was withdrawn. Their callers' tasks report the outcome.
+        return await GetOutcomeAsync(participants, allowsPartial, busy).ConfigureAwait(false);
     }
 
-    private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks)
+    private static bool SpansMultipleSlots(List<Participant> participants)
     {
-        var slots = locks.Select(redisLock => KeySpace.GetSlot(redisLock.Name)).Distinct();
+        var slots = participants.Select(participant => KeySpace.GetSlot(participant.Lock.Name)).Distinct();
         return slots.Skip(1).Any();
     }
 
     /// <summary>Determines whether the server accepts the keys of all the locks in one call. The connection must be open.</summary>
-    private bool CanShareCall(IReadOnlyList<RedisLock> locks)
+    private bool CanShareCall(List<Participant> participants)
     {
         if (!runner.IsCluster())
             return true;
 
-        return !runner.Connection.Cluster.NeedsEqualTags && !SpansMultipleSlots(locks);
+        return !runner.Connection.Cluster.NeedsEqualTags && !SpansMultipleSlots(participants);
     }
 
-    /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
-    private async Task<MultiLockAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline, CancellationToken cancellationToken)
+    /// <summary>Sends the call and delivers the result to each coordinator. Returns the first lock that is unavailable, if any.</summary>
+    private async Task<BusyLock?> SendAsync(
+        List<Participant> participants, bool allowsPartial, int tokenCount, TimeSpan deadline, CancellationToken cancellationToken)
     {
         var sent = host.Clock.Now;
-        var arguments = CreateArguments(participants);
+        var arguments = CreateArguments(participants, allowsPartial, tokenCount);
         var call = new RedisCall(acquireScript, isCluster => CreateKeys(participants, isCluster), deadline)
         {
             Extender = new JointExtender(participants, cancellationToken),
@@ -125,29 +158,31 @@ internal sealed class MultiLockAcquirer(
         var result = await runner.TryRunAsync(call, arguments).ConfigureAwait(false);
         var reply = (RedisResult[])result.GetReply()!;
 
-        // On success, the reply contains 0 and the first fencing token. Otherwise, it contains the one-based position of the lock that failed and the
-        // number of milliseconds after which that lock might be free. A negative second value indicates an error, and the third value is then its
-        // message.
+        // The reply starts with the one-based position of the lock that failed, or 0, and the number of milliseconds after which that lock might be
+        // free. A negative second value indicates an error, and the third value is then its message.
         var failedPosition = (int)reply[0];
-        var tokenOrTtl = (long)reply[1];
-        if (failedPosition == 0)
+        var holderTtl = (long)reply[1];
+        var rejected = failedPosition == 0 ? null : participants[failedPosition - 1];
+        if (holderTtl < 0)
         {
-            for (var index = 0; index < participants.Count; index++)
-                participants[index].LockCoordinator.OnGrantedWithOthers(sent, tokenOrTtl + index);
-            return null;
-        }
-
-        var rejected = participants[failedPosition - 1];
-        if (tokenOrTtl < 0)
-        {
-            rejected.LockCoordinator.OnFailure(ServerErrors.FromScriptError((string)reply[2]!), deadline);
+            rejected!.LockCoordinator.OnFailure(ServerErrors.FromScriptError((string)reply[2]!), deadline);
             Withdraw(participants.Where(participant => participant != rejected));
             return null;
         }
 
-        Withdraw(participants);
-        var conflict = LockAttempt.Conflict(TimeSpan.FromMilliseconds(tokenOrTtl));
-        return MultiLockAttempt.Conflict(rejected.Lock.Name, conflict.RetryAfter);
+        var hasWaiters = (int)reply[2] == 1;
+        var firstToken = (long)reply[3];
+        var tokensPerLock = (int)reply[4];
+        var freeCount = rejected is null ? participants.Count : failedPosition - 1;
+        var grantedCount = tokensPerLock == 0 ? 0 : freeCount;
+        for (var index = 0; index < grantedCount; index++)
+            participants[index].LockCoordinator.OnGrantedWithOthers(sent, firstToken + ((long)index * tokensPerLock), tokensPerLock);
+        if (rejected is null)
+            return null;
+
+        Withdraw(participants.Skip(grantedCount));
+        var conflict = LockAttempt.Conflict(TimeSpan.FromMilliseconds(holderTtl));
+        return new BusyLock(rejected.Lock.Name, conflict.RetryAfter, hasWaiters);
     }
 
     private RedisKey[] CreateKeys(List<Participant> participants, bool isCluster) =>
@@ -158,16 +193,27 @@ internal sealed class MultiLockAcquirer(
         .. _sessionKeyOrEmpty,
     ];
 
-    private RedisValue[] CreateArguments(List<Participant> participants) =>
-    [
-        LeaseClock.ToMilliseconds(WaitTimes.GetHandoffWindow(host)),
-        runner.Keys.WakeChannelPrefix,
-        host.StartedAt.ToUnixTimeMilliseconds(),
-        .. participants.SelectMany(participant => GetArguments(participant)),
-    ];
+    private RedisValue[] CreateArguments(List<Participant> participants, bool allowsPartial, int tokenCount)
+    {
+        ReadOnlySpan<RedisValue> common =
+        [
+            LeaseClock.ToMilliseconds(WaitTimes.GetHandoffWindow(host)),
+            runner.Keys.WakeChannelPrefix,
+            host.StartedAt.ToUnixTimeMilliseconds(),
+            allowsPartial ? 1 : 0,
+            tokenCount,
+        ];
+        var arguments = new RedisValue[common.Length + (2 * participants.Count)];
+        common.CopyTo(arguments);
+        for (var index = 0; index < participants.Count; index++)
+        {
+            var position = common.Length + (2 * index);
+            arguments[position] = participants[index].LockCoordinator.Id;
+            arguments[position + 1] = LeaseClock.ToMilliseconds(participants[index].Lock.Terms.Ttl);
+        }
 
-    private static RedisValue[] GetArguments(Participant participant) =>
-        [participant.LockCoordinator.Id, LeaseClock.ToMilliseconds(participant.Lock.Terms.Ttl)];
+        return arguments;
+    }
 
     /// <summary>
     /// Withdraws from the coordinators because the locks aren't acquired together. A coordinator that other callers have joined in the meantime then
@@ -181,9 +227,9 @@ internal sealed class MultiLockAcquirer(
 
     /// <summary>
     /// Returns the coordinators' leases. If the reply was lost, each coordinator queries the outcome and retries separately, so some can succeed while
-    /// others fail or find their lock held. In that case, this method releases the acquired locks, and throws or returns the conflict.
+    /// others fail or find their lock held. This method then releases the leases that aren't part of the result.
     /// </summary>
-    private static async Task<MultiLockAttempt> GetOutcomeAsync(List<Participant> participants)
+    private static async Task<JointAttempt> GetOutcomeAsync(List<Participant> participants, bool allowsPartial, BusyLock? busy)
     {
         var results = participants.ConvertAll(participant => participant.Caller.Task.AsTask());
         ILockLease?[] leases;
@@ -199,13 +245,15 @@ internal sealed class MultiLockAcquirer(
 
         var conflictIndex = Array.IndexOf(leases, null);
         if (conflictIndex < 0)
-            return MultiLockAttempt.Acquired(leases!);
+            return new JointAttempt(leases!, Busy: null);
 
-        await ReleaseAcquiredAsync(results).ConfigureAwait(false);
-        return MultiLockAttempt.Conflict(participants[conflictIndex].Lock.Name, retryAfter: null);
+        var keptCount = allowsPartial ? conflictIndex : 0;
+        await ReleaseAcquiredAsync(results.Skip(keptCount)).ConfigureAwait(false);
+        busy ??= new BusyLock(participants[conflictIndex].Lock.Name, RetryAfter: null, HasWaiters: false);
+        return new JointAttempt(leases[..keptCount]!, busy);
     }
 
-    private static async Task ReleaseAcquiredAsync(List<Task<ILockLease?>> results)
+    private static async Task ReleaseAcquiredAsync(IEnumerable<Task<ILockLease?>> results)
     {
         foreach (var granted in results.Where(result => result is { IsCompletedSuccessfully: true, Result: not null }))
             await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);

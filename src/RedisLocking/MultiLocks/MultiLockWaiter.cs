@@ -8,88 +8,97 @@ using RedisLocking.Waiting;
 namespace RedisLocking.MultiLocks;
 
 /// <summary>
-/// Waits for multiple locks and acquires them one at a time, in the order that is specified by the indexes in <c>order</c>.
+/// Waits for one of the locks of a <see cref="MultiLockAcquisition"/>, and then for the following locks that this process is already using. It stores
+/// the leases in <c>leases</c>, which is in acquisition order like <c>locks</c>. The result is the conflict, or null if there was none.
 /// </summary>
 /// <remarks>
 /// The waiter requests the next lock synchronously, on the thread that delivered the previous one. If a holder in this process releases its locks in
 /// the same order, the waiter that receives the first lock is therefore already waiting when the second is released. The locks can then pass to the
 /// same waiter without a round trip to Redis.
 /// </remarks>
-internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
-    : Waiter(wait, onConflict, cancellation), IValueTaskSource<MultiLockAttempt>
+internal sealed class MultiLockWaiter(
+    RedisLock[] locks, ILockLease?[] leases, int position, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<MultiLockAttempt?>
 {
-    private readonly ILockLease[] _leases = new ILockLease[locks.Length];
-    private ManualResetValueTaskSourceCore<MultiLockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
-    private int _acquiredCount;
+    private ManualResetValueTaskSourceCore<MultiLockAttempt?> _completion = new() { RunContinuationsAsynchronously = true };
+    private int _position = position;
 
     // Each time the previous lock passes to another waiter in this process, that waiter is expected to request the same next lock as this one.
-    public override int ExpectedFollowers => LastAcquired is RedisLease previous ? previous.RemainingPasses : 0;
+    public override int ExpectedFollowers => PreviousLease is RedisLease previous ? previous.RemainingPasses : 0;
 
     protected override bool MayHoldLocks => true;
 
-    private RedisLock NextLock => locks[order[_acquiredCount]];
+    private RedisLock CurrentLock => locks[_position];
 
-    private ILockLease? LastAcquired => _acquiredCount > 0 ? _leases[order[_acquiredCount - 1]] : null;
+    private ILockLease? PreviousLease => _position > 0 ? leases[_position - 1] : null;
 
-    /// <summary>Starts waiting for the remaining time.</summary>
-    public ValueTask<MultiLockAttempt> Start(TimeSpan remaining, TimeSpan now)
+    /// <summary>Joins the queue of the first lock, and starts the timeout.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="wasJustHeld">Whether Redis has just reported that the lock is held.</param>
+    public ValueTask<MultiLockAttempt?> Start(TimeSpan now, bool wasJustHeld)
     {
-        if (remaining == TimeSpan.Zero)
+        if (Wait == TimeSpan.Zero)
             MarkTimedOut();
-        RequestNext();
-        var elapsed = Wait - remaining;
-        return OnJoined(startedAt: now - elapsed);
+        Request(wasJustHeld);
+        Arm(now);
+        return new ValueTask<MultiLockAttempt?>(this, _completion.Version);
     }
 
-    /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>
-    public ValueTask<MultiLockAttempt> OnJoined(TimeSpan startedAt)
-    {
-        Arm(startedAt);
-        return new ValueTask<MultiLockAttempt>(this, _completion.Version);
-    }
-
-    public override RedisLease[] GetAcquired_NeedsGate() => Array.ConvertAll(order[.._acquiredCount], index => (RedisLease)_leases[index]);
+    public override RedisLease[] GetAcquired_NeedsGate() => [.. leases.Take(_position).OfType<RedisLease>()];
 
     public override void Complete(LockAttempt attempt)
     {
         if (attempt.Lease is not { } lease)
         {
-            var conflict = MultiLockAttempt.Conflict(NextLock.Name, attempt.RetryAfter) with { Deadlock = FindDeadlock(NextLock.Name, attempt) };
-            ReleaseAcquired(() => _completion.SetResult(conflict));
+            var name = CurrentLock.Name;
+            SetResult(MultiLockAttempt.Conflict(name, attempt.RetryAfter) with { Deadlock = FindDeadlock(name, attempt) });
             return;
         }
 
-        _leases[order[_acquiredCount]] = lease;
-        _acquiredCount++;
-        if (_acquiredCount < order.Length)
+        leases[_position] = lease;
+        if (!ShouldRequestNext())
         {
-            RequestNext();
-            CheckTimeoutAndCancellation();
+            SetResult(conflict: null);
             return;
         }
 
-        Disarm();
-        _completion.SetResult(MultiLockAttempt.AcquiredInOrder(_leases));
+        _position++;
+        Request(wasJustHeld: false);
+        CheckTimeoutAndCancellation();
     }
 
-    public override void Fail(Exception failure) => ReleaseAcquired(() => _completion.SetException(failure));
+    public override void Fail(Exception failure)
+    {
+        Disarm();
+        _completion.SetException(failure);
+    }
 
-    MultiLockAttempt IValueTaskSource<MultiLockAttempt>.GetResult(short token)
+    MultiLockAttempt? IValueTaskSource<MultiLockAttempt?>.GetResult(short token)
     {
         UnregisterCancellation();
         return _completion.GetResult(token);
     }
 
-    ValueTaskSourceStatus IValueTaskSource<MultiLockAttempt>.GetStatus(short token) => _completion.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<MultiLockAttempt?>.GetStatus(short token) => _completion.GetStatus(token);
 
-    void IValueTaskSource<MultiLockAttempt>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<MultiLockAttempt?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    private void RequestNext()
+    /// <summary>Returns whether the next lock is due in the acquisition order, and can't share a call with other locks.</summary>
+    private bool ShouldRequestNext()
+    {
+        var holdsPreviousLocks = _position == 0 || PreviousLease is not null;
+        var remainingCount = locks.Length - _position - 1;
+        if (!holdsPreviousLocks || remainingCount == 0)
+            return false;
+        return remainingCount == 1 || table.GetUse(locks[_position + 1]) != LocalUse.None;
+    }
+
+    private void Request(bool wasJustHeld)
     {
         try
         {
-            var immediateResult = table.Enqueue(NextLock, isLastAttempt: HasTimedOut, this);
+            var immediateResult = table.Enqueue(CurrentLock, isLastAttempt: HasTimedOut, wasJustHeld, this);
             if (immediateResult is { } rejected)
                 Complete(rejected);
         }
@@ -100,15 +109,9 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
         }
     }
 
-    private void ReleaseAcquired(Action complete)
+    private void SetResult(MultiLockAttempt? conflict)
     {
         Disarm();
-        _ = ReleaseAcquiredAsync(complete);
-    }
-
-    private async Task ReleaseAcquiredAsync(Action complete)
-    {
-        await MultiLock.ReleaseUnusedAsync(_leases, order, _acquiredCount).ConfigureAwait(false);
-        complete();
+        _completion.SetResult(conflict);
     }
 }

@@ -4,12 +4,9 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.MultiLocks;
 
-/// <summary>Acquires multiple locks in Redis as a single lock: in one script call if possible, and otherwise one at a time.</summary>
+/// <summary>Acquires multiple locks in Redis as a single lock: in one script call if possible, and otherwise in name order.</summary>
 internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : MultiLock(locks, acquirer.Time)
 {
-    // Metrics and traces are recorded by RedisLock, which MultiLockWaiter bypasses. If they're collected, MultiLockWaiter therefore isn't used.
-    private bool HasTelemetryListeners => locks[0].IsObserved;
-
     private bool HasPendingCleanup => Array.Exists(locks, static redisLock => !redisLock.PendingCleanup.IsCompleted);
 
     protected override ValueTask<MultiLockAttempt> AttemptAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
@@ -25,10 +22,10 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
 
     private ValueTask<MultiLockAttempt> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        if (wait == TimeSpan.Zero || HasTelemetryListeners)
-            return base.AttemptAsync(wait, onConflict, cancellationToken);
+        if (wait == TimeSpan.Zero)
+            return TryAcquireAllAsync(cancellationToken);
 
-        return WaitAsync(wait, onConflict, cancellationToken);
+        return new MultiLockAcquisition(locks, Order, acquirer, wait, onConflict, cancellationToken).RunAsync();
     }
 
     // Wait for the pending releases first. The script that acquires all locks doesn't go through the batching queue, so it would overtake them.
@@ -36,22 +33,5 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
     {
         await Task.WhenAll(locks.Select(static redisLock => redisLock.PendingCleanup)).WaitAsync(cancellationToken).ConfigureAwait(false);
         return await AcquireNowAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
-    }
-
-    private ValueTask<MultiLockAttempt> WaitAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        var waiter = new MultiLockWaiter(locks, Order, acquirer.Table, wait, onConflict, cancellationToken);
-
-        // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
-        var firstLock = locks[Order[0]];
-        if (acquirer.Table.TryJoin(firstLock, waiter))
-            return waiter.OnJoined(acquirer.Now);
-        return AcquireAllOrWaitAsync(waiter, new WaitBudget(acquirer.Time, wait), cancellationToken);
-    }
-
-    private async ValueTask<MultiLockAttempt> AcquireAllOrWaitAsync(MultiLockWaiter waiter, WaitBudget wait, CancellationToken cancellationToken)
-    {
-        var attempt = await TryAcquireAllBeforeWaitAsync(wait, cancellationToken).ConfigureAwait(false);
-        return attempt ?? await waiter.Start(wait.Remaining, acquirer.Now).ConfigureAwait(false);
     }
 }

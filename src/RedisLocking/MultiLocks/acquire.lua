@@ -1,4 +1,4 @@
--- Takes several locks of any kind at once: all of them, or none.
+-- Takes several locks of any kind at once: all of them or none, or else the locks before the first one that is unavailable.
 --
 -- KEYS[1]      the last token
 -- KEYS[1+i]    the i-th lock
@@ -6,16 +6,20 @@
 -- ARGV[1]      the TTL of a claim in ms
 -- ARGV[2]      the beginning of the names of wake channels
 -- ARGV[3]      when the provider was started, in ms on its own clock
--- ARGV[2i+2]   the i-th lease id
--- ARGV[2i+3]   its TTL in ms
--- Returns      { 0, token }     granted; the token belongs to the first lock, and the next tokens to the others
---              { i, ms }        the i-th lock is held or has waiters; the first lease that must end before ends in this time
---              { i, -1, text }  the i-th lock contains data that this version did not write, or is of another kind
+-- ARGV[4]      1: take the locks before the first one that is unavailable; 0: take none then
+-- ARGV[5]      how many tokens to reserve for each lock (at least 1)
+-- ARGV[2i+4]   the i-th lease id
+-- ARGV[2i+5]   its TTL in ms
+-- Returns      { 0, 0, 0, token, count }        all were granted; the first lock has count tokens from this one, and the others follow
+--              { i, ms, queued, token, count }  the i-th lock is held or has waiters; the first lease that must end before ends in this
+--                                               time, and queued is 1 if it has waiters. The last two are 0 if no lock was granted
+--              { i, -1, text }                  the i-th lock contains data that this version did not write, or is of another kind. No
+--                                               lock was granted
 -- Errors       LAYOUT: the counter holds what this version did not write. None of the locks is taken then.
 -- Late         It is never repeated. A late one takes only free locks, for ids that their process sweeps.
 -- Needs        Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Permits/holders.lua, Permits/handoff.lua
-local FIXED = 3
-local claim, channels, since = unpack(ARGV, 1, FIXED)
+local FIXED = 5
+local claim, channels, since, partial, wanted = unpack(ARGV, 1, FIXED)
 local n = (#ARGV - FIXED) / 2
 
 -- Returns nil if the lock can be taken now. Otherwise returns the time in ms, or the error.
@@ -43,21 +47,33 @@ local function obstacle(lock, queue, id)
   return nil
 end
 
+local busy, ms, queued, free = 0, 0, 0, n
 for i = 1, n do
-  local why = obstacle(KEYS[1 + i], KEYS[1 + n + i], ARGV[2 * i + 2])
-  if why then
-    return type(why) == 'table' and { i, -1, why.err } or { i, why }
+  local why = obstacle(KEYS[1 + i], KEYS[1 + n + i], ARGV[2 * i + 4])
+  if type(why) == 'table' then
+    return { i, -1, why.err }
   end
+  if why then
+    if partial == '0' then
+      return { i, why, 0, 0, 0 }
+    end
+    busy, ms, queued, free = i, why, redis.call('EXISTS', KEYS[1 + n + i]), i - 1
+    break
+  end
+end
+if free == 0 then
+  return { busy, ms, queued, 0, 0 }
 end
 
 local token, failure = next_token(KEYS[1])
 if failure then
   return failure
 end
+local count = tokens_from(token, wanted, free)
 -- The lock of an orphan is free before its quiet waiters know it, so its new holder needs the mark.
-local somebody_waits = redis.call('EXISTS', unpack(KEYS, n + 2, 2 * n + 1)) > 0
-for i = 1, n do
-  local lock, id, ttl = KEYS[1 + i], ARGV[2 * i + 2], ARGV[2 * i + 3]
+local somebody_waits = redis.call('EXISTS', unpack(KEYS, n + 2, n + 1 + free)) > 0
+for i = 1, free do
+  local lock, id, ttl = KEYS[1 + i], ARGV[2 * i + 4], ARGV[2 * i + 5]
   if kind_of(id) then
     hold(lock, id, ttl, since)
   else
@@ -65,5 +81,5 @@ for i = 1, n do
     redis.call('SET', lock, id .. mark, 'PX', ttl)
   end
 end
-keep_token(KEYS[1], token + n - 1)
-return { 0, token }
+keep_token(KEYS[1], token + free * count - 1)
+return { busy, ms, queued, token, count }

@@ -48,7 +48,8 @@ internal sealed class Peer : IAsyncDisposable
     public string WakeChannel { get; }
 
     /// <summary>Opens a peer and waits for its <see cref="BackgroundProbes"/>. Common scripts are preloaded, so their calls aren't resent.</summary>
-    public static async Task<Peer> OpenAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
+    public static async Task<Peer> OpenAsync(
+        RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null, bool isMeasured = true)
     {
         await using (var connection = await server.ConnectAsync())
         {
@@ -66,7 +67,7 @@ internal sealed class Peer : IAsyncDisposable
             HandoffWindowOverride = HandoffWindows.OverrideForCurrentTier,
         };
         configure?.Invoke(options);
-        var locks = new RedisLockProvider(options, time, meterFactory: measured);
+        var locks = new RedisLockProvider(options, time, meterFactory: isMeasured ? measured : null);
         var leaseId = await locks.WarmUpAsync();
 
         // A lease ID has the form v1/machine/process/provider/sequence.

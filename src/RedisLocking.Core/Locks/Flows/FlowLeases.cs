@@ -43,6 +43,9 @@ internal static class FlowLeases
     /// <summary>Adds the lease to the current async flow until the calling <c>async</c> method returns.</summary>
     public static void AddToFlow(ILockLease lease) => Scopes.Enter(lease);
 
+    /// <summary>Adds one or more leases to the current async flow until the calling <c>async</c> method returns.</summary>
+    public static void AddToFlow(IReadOnlyList<ILockLease> leases) => Scopes.Enter(leases[0], leases);
+
     /// <summary>
     /// Supports a provider that wraps another provider. For each of the wrapper's leases that the current async flow holds, this method adds the inner
     /// lease to the flow, so that the wrapped provider can determine which locks a waiting caller holds.

@@ -4,7 +4,7 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 
 /// <summary>
 /// Acquires multiple locks together, either all of them or none. It first tries to acquire all of them in one step, and holds none if one
-/// is unavailable. If the caller specified a wait time, it then acquires them one at a time in name order. Two callers therefore can't
+/// is unavailable. If the caller specified a wait time, it then waits for them in name order. Two callers therefore can't
 /// deadlock, and can't both fail because of each other. If a lock is lost while the others are awaited, it releases all of them and starts again.
 /// </summary>
 /// <remarks>
@@ -52,21 +52,6 @@ internal abstract class MultiLock : DistributedLock
             part.CheckRecursion(wait);
     }
 
-    /// <summary>
-    /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
-    /// caller waits for unused locks.
-    /// </summary>
-    /// <param name="leases">The leases in the order that the caller specified.</param>
-    /// <param name="order">The indexes of the locks in acquisition order.</param>
-    /// <param name="acquiredCount">The number of locks that were acquired.</param>
-    public static Task ReleaseUnusedAsync(ILockLease[] leases, int[] order, int acquiredCount)
-    {
-        var released = new Task[acquiredCount];
-        for (var index = 0; index < acquiredCount; index++)
-            released[index] = LockLease.ReleaseUnusedAsync(leases[order[index]]).AsTask();
-        return Task.WhenAll(released);
-    }
-
     protected override ILockLease?[]? FindSharedParts()
     {
         if (!Array.Exists(Locks, static part => part.SharesHeld))
@@ -99,11 +84,18 @@ internal abstract class MultiLock : DistributedLock
         return immediate ?? await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
+    protected abstract ValueTask<MultiLockAttempt> TryAcquireAllAsync(CancellationToken cancellationToken);
+
+    /// <summary>Acquires the locks one at a time without waiting. If one is unavailable, the others are released.</summary>
+    protected ValueTask<MultiLockAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
+        AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
+
     /// <summary>
     /// Tries to acquire all locks in one step. Returns null if the caller must wait, because a lock is held or the store is temporarily
     /// unavailable.
     /// </summary>
-    protected async ValueTask<MultiLockAttempt?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
+    private async ValueTask<MultiLockAttempt?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
     {
         try
         {
@@ -115,13 +107,6 @@ internal abstract class MultiLock : DistributedLock
             return null;
         }
     }
-
-    /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
-    protected abstract ValueTask<MultiLockAttempt> TryAcquireAllAsync(CancellationToken cancellationToken);
-
-    /// <summary>Acquires the locks one at a time without waiting. If one is unavailable, the others are released.</summary>
-    protected ValueTask<MultiLockAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
-        AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
     /// <summary>Makes attempts until one ends with all locks held, or with a conflict. A loss at the end of the wait is reported as a conflict.</summary>
     /// <exception cref="LockLostException">A shared part was lost, or a part was lost in each of the allowed attempts.</exception>
@@ -183,13 +168,28 @@ internal abstract class MultiLock : DistributedLock
         }
         catch (LockConflictException conflict)
         {
-            return MultiLockAttempt.Conflict(conflict.Name, conflict.RetryAfter) with { Deadlock = conflict as LockDeadlockException };
+            return MultiLockAttempt.Conflict(conflict);
         }
         finally
         {
             if (acquiredCount < Order.Length)
                 await ReleaseUnusedAsync(leases, Order, acquiredCount).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
+    /// caller waits for unused locks.
+    /// </summary>
+    /// <param name="leases">The leases in the order that the caller specified.</param>
+    /// <param name="order">The indexes of the locks in acquisition order.</param>
+    /// <param name="acquiredCount">The number of locks that were acquired.</param>
+    private static Task ReleaseUnusedAsync(ILockLease[] leases, int[] order, int acquiredCount)
+    {
+        var released = new Task[acquiredCount];
+        for (var index = 0; index < acquiredCount; index++)
+            released[index] = LockLease.ReleaseUnusedAsync(leases[order[index]]).AsTask();
+        return Task.WhenAll(released);
     }
 
     private static int[] SortIndexesByName(DistributedLock[] locks)

@@ -17,10 +17,13 @@ internal readonly record struct MultiLockAttempt(ILockLease[]? Leases, LockName?
     /// <summary>Creates the result for locks that were acquired in one step.</summary>
     public static MultiLockAttempt Acquired(ILockLease[] leases) => new(leases, ConflictingName: null, RetryAfter: null);
 
-    /// <summary>Creates the result for locks that were acquired one at a time.</summary>
+    /// <summary>Creates the result for locks that were acquired in multiple steps.</summary>
     public static MultiLockAttempt AcquiredInOrder(ILockLease[] leases) => Acquired(leases) with { WasSequential = true };
 
     public static MultiLockAttempt Conflict(LockName conflictingName, TimeSpan? retryAfter) => new(Leases: null, conflictingName, retryAfter);
+
+    public static MultiLockAttempt Conflict(LockConflictException conflict) =>
+        Conflict(conflict.Name, conflict.RetryAfter) with { Deadlock = conflict as LockDeadlockException };
 
     /// <summary>Returns a lease that was lost while the other locks were awaited, or null if there is none.</summary>
     public ILockLease? FindLostPart() => WasSequential ? Array.Find(Leases!, IsLost) : null;

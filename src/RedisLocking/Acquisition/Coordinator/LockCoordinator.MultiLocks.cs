@@ -7,12 +7,19 @@ namespace RedisLocking.Acquisition;
 /// <summary>Contains the members that handle the result of a Redis call that tries to acquire this lock together with other locks.</summary>
 internal partial class LockCoordinator
 {
+    /// <summary>Returns whether a caller in this process or another one is known to be queued for the lock.</summary>
+    public bool IsContended_NeedsGate() => _isOtherProcessWaiting || (_stage != Stage.Attempting && Waiters.Count > 0);
+
+    /// <summary>Returns the first step of a new coordinator whose lock is probably held. The call that joins the queue also acquires a free lock.</summary>
+    public Step StartInQueue_NeedsGate() => JoinQueue_NeedsGate();
+
     /// <summary>Called when this lock was acquired together with others, by a call that was sent at <paramref name="sentAt"/>.</summary>
-    public void OnGrantedWithOthers(TimeSpan sentAt, long token)
+    /// <remarks>An unshared coordinator uses only the first of the tokens that the call reserved, as it does in <see cref="EstimateTokenCount"/>.</remarks>
+    public void OnGrantedWithOthers(TimeSpan sentAt, long firstToken, int tokenCount)
     {
         Step step;
         lock (_stripe.Gate)
-            step = HandleGrant_NeedsGate(_id, sentAt, token, tokenCount: 1, handoffKind: null);
+            step = HandleGrant_NeedsGate(_id, sentAt, firstToken, IsShared ? tokenCount : 1, handoffKind: null);
         Execute(step);
     }
 
