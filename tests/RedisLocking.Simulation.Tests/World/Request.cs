@@ -1,7 +1,7 @@
 namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>Represents a worker's request for one or more locks.</summary>
-/// <param name="Names">The name of one lock, or of both locks for <c>AllOf</c>.</param>
+/// <param name="Names">The name of one lock, or of multiple locks for <c>AllOf</c>.</param>
 /// <param name="Reads">Whether the request is for a read lock on <see cref="MainLock"/>.</param>
 /// <param name="Options">The lease options.</param>
 /// <param name="Wait">The maximum time to wait.</param>
@@ -10,7 +10,14 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     /// <summary>The name of the lock whose kind the scenario chooses. All other locks are mutexes.</summary>
     public const string MainLock = "order:1";
 
-    public const string SecondLock = "order:2";
+    /// <summary>
+    /// The names that a request can have in a scenario with <c>AllOf</c>. <see cref="MainLock"/> is first in the acquisition order of one list, and
+    /// between other locks in two more.
+    /// </summary>
+    public static readonly string[][] NameLists =
+    [
+        [MainLock], ["order:2"], ["order:2", MainLock], ["order:0"], ["order:3", MainLock, "order:0"], ["order:2", "order:0", "order:4", MainLock],
+    ];
 
     public ILockSession? Session { get; init; }
 

@@ -119,7 +119,7 @@ internal sealed class Scenario
     /// <summary>Gets a value indicating whether readers upgrade and writers downgrade.</summary>
     public bool HasModeChanges { get; }
 
-    /// <summary>Gets a value indicating whether there's a second lock, a mutex, which is requested alone or together with the first.</summary>
+    /// <summary>Gets a value indicating whether there are more locks, all mutexes, which are requested alone or together with the first.</summary>
     public bool HasAllOf { get; }
 
     public bool HasSessions { get; }

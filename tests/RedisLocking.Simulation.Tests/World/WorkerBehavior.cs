@@ -48,9 +48,7 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
             return new Request([$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = uniqueTtl }, TimeSpan.Zero);
         }
 
-        var names = Scenario.HasAllOf
-            ? Dice.OneOf<string[]>([World.Request.MainLock], [World.Request.SecondLock], [World.Request.SecondLock, World.Request.MainLock])
-            : [World.Request.MainLock];
+        var names = Scenario.HasAllOf ? Dice.OneOf(World.Request.NameLists) : [World.Request.MainLock];
         var needsEqualOptions = Scenario.Load is Load.Backlog or Load.Saturated;
         var options = new LeaseOptions
         {
