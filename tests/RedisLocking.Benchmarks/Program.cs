@@ -46,7 +46,7 @@ IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
     new ArrivalsScenario(), new HandoffScenario(), new IdleScenario(), new FailedAcquireScenario(), new HeldScenario(),
-    new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
+    new MultiScenario(), new CartScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
     new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
     new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),
     new OutageScenario(Console.Error), new BurstScenario(),

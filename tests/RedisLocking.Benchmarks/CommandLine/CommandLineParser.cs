@@ -15,7 +15,7 @@ internal static class CommandLineParser
     private const int MaxRate = 10_000;
     private const int MaxSeconds = 600;
 
-    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw", "request", "burst"];
+    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.

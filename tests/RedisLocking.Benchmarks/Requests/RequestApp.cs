@@ -23,7 +23,7 @@ internal static class RequestApp
     public static readonly (string Path, string Title)[] MinimalApis =
     [
         ("locked", "[Locked]"), ("once", "[Idempotent]"), ("both", "both"),
-        ("freely", BaselineTitle), ("pinged", "with two PINGs"), ("by-raw", "with the raw commands"),
+        ("freely", BaselineTitle), ("pinged", "with two PINGs"), ("by-raw", "with the raw commands"), ("by-peer", "with DistributedLock"),
     ];
 
     public static readonly (string Path, string Title)[] Actions =
@@ -89,6 +89,11 @@ internal static class RequestApp
             var leaseId = raw.NextId();
             if (await raw.TryAcquireAsync(key, leaseId))
                 await raw.ReleaseAsync(key, leaseId);
+            return DoneResult;
+        });
+        app.MapPost("/by-peer/{id}", async (string id) =>
+        {
+            await using var handle = await new RedisDistributedLock($"{keyPrefix}:distributedlock:{{request:{id}}}", redis.Database).TryAcquireAsync();
             return DoneResult;
         });
         app.MapPost("/locked/{id}", () => DoneResult).RequireLock("request:{id}");

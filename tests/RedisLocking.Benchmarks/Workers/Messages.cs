@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using RedisLocking.Benchmarks.Carts;
 using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
@@ -14,6 +15,8 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(CompilationTimeRequest), "compilation-time")]
 [JsonDerivedType(typeof(ContendRequest), "contend")]
 [JsonDerivedType(typeof(ArrivalsRequest), "arrivals")]
+[JsonDerivedType(typeof(StartShopRequest), "start-shop")]
+[JsonDerivedType(typeof(CartsRequest), "carts")]
 [JsonDerivedType(typeof(HoldRequest), "hold")]
 [JsonDerivedType(typeof(StartWaitersRequest), "begin-waiting")]
 [JsonDerivedType(typeof(HeapGrowthRequest), "weigh-waiters")]
@@ -34,6 +37,7 @@ internal abstract record WorkerRequest;
 [JsonDerivedType(typeof(NumberReply), "number")]
 [JsonDerivedType(typeof(ContendReply), "contended")]
 [JsonDerivedType(typeof(ArrivalsReply), "arrived")]
+[JsonDerivedType(typeof(CartsReply), "ordered")]
 [JsonDerivedType(typeof(HoldReply), "held")]
 [JsonDerivedType(typeof(ChangeReply), "changed")]
 [JsonDerivedType(typeof(DeadlockReply), "deadlocked")]
@@ -116,6 +120,24 @@ internal sealed record Arrival(long At, TimeSpan HoldTime);
 /// <param name="Waits">The wait time of each caller, including those that timed out.</param>
 /// <param name="Holds">The intervals in which the lock was held.</param>
 internal sealed record ArrivalsReply(IReadOnlyList<long> Waits, IReadOnlyList<RecordedHold> Holds) : WorkerReply;
+
+/// <summary>Starts the application that a <see cref="CartsRequest"/> with the same setup uses, unless it's already running.</summary>
+internal sealed record StartShopRequest(CartSetup Setup) : WorkerRequest;
+
+/// <summary>Starts callers that order random carts.</summary>
+/// <param name="Setup">The setup of the application.</param>
+/// <param name="Lines">The number of products in each cart.</param>
+/// <param name="HotShare">The share of the carts that contain a hot product.</param>
+/// <param name="Callers">The number of callers.</param>
+/// <param name="Work">The time for which each handler waits, in addition to its database calls.</param>
+/// <param name="StartAt">The timestamp at which all processes start.</param>
+/// <param name="Length">The duration of the turn.</param>
+internal sealed record CartsRequest(CartSetup Setup, int Lines, double HotShare, int Callers, TimeSpan Work, long StartAt, TimeSpan Length) : WorkerRequest;
+
+/// <summary>Reports the results of a <see cref="CartsRequest"/>.</summary>
+/// <param name="Holds">The intervals in which the handlers ran.</param>
+/// <param name="MaxWait">The longest wait.</param>
+internal sealed record CartsReply(IReadOnlyList<CartHold> Holds, long MaxWait) : WorkerReply;
 
 /// <summary>Holds many locks with the default TTL and measures their cost.</summary>
 /// <param name="Holding">How the locks are held.</param>

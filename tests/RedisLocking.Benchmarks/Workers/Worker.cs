@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime;
 using RedisLocking.Benchmarks.Baselines;
+using RedisLocking.Benchmarks.Carts;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Participants;
 
@@ -12,6 +13,7 @@ internal sealed class Worker : IAsyncDisposable
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly WatchWork _watch = new();
+    private readonly Dictionary<CartSetup, CartShop> _shops = [];
     private RedisClient? _redis;
     private ILockProvider? _locks;
     private RawLock? _raw;
@@ -31,6 +33,8 @@ internal sealed class Worker : IAsyncDisposable
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
         ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
         ArrivalsRequest arrivals => new ArrivalsWork(_participants!.Get(arrivals.Participant), arrivals).RunAsync(cancellationToken),
+        StartShopRequest start => StartShopAsync(start.Setup),
+        CartsRequest carts => new CartWork(_shops[carts.Setup], carts).RunAsync(cancellationToken),
         StartWaitersRequest start => StartWaitersAsync(start, cancellationToken),
         HeapGrowthRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
         FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
@@ -54,6 +58,9 @@ internal sealed class Worker : IAsyncDisposable
         if (_held is not null)
             await _held.DisposeAsync();
         _held = null;
+        foreach (var shop in _shops.Values)
+            await shop.DisposeAsync();
+        _shops.Clear();
         if (_participants is not null)
             await _participants.DisposeAsync();
         if (_locks is IAsyncDisposable locks)
@@ -70,6 +77,13 @@ internal sealed class Worker : IAsyncDisposable
         _raw = await RawLock.LoadAsync(_redis);
         _locks = request.Quorum is { } servers ? FiveServers.CreateProvider(servers) : _redis.CreateProvider(request.KeyPrefix);
         _participants = await ParticipantSet.OpenAsync(_redis, _locks, request.KeyPrefix);
+        return new DoneReply();
+    }
+
+    private async Task<WorkerReply> StartShopAsync(CartSetup setup)
+    {
+        if (!_shops.ContainsKey(setup))
+            _shops[setup] = await CartShop.StartAsync(Redis, _keyPrefix, setup);
         return new DoneReply();
     }
 
