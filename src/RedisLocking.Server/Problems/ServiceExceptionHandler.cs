@@ -37,6 +37,10 @@ internal sealed class ServiceExceptionHandler(OutageLog outageLog, ILogger<Servi
             case LockUnavailableException { IsOtherKind: true } otherKind:
                 return ServiceProblems.LockTypeMismatch(otherKind.Message);
 
+            case LockUnavailableException { InnerException: StoreFailure { WouldBeEvicted: true } }:
+                outageLog.For(logger, exception).StoreUnavailable(exception.Message);
+                return ServiceProblems.UnsafeEvictionPolicy(context);
+
             case LockUnavailableException or StoreUnavailableException { MayHaveHappened: false }
                 when exception.InnerException is StoreFailure failure && ServerErrors.IsRejectedCommand(failure.Message):
                 outageLog.For(logger, exception).StoreUnavailable(exception.Message);

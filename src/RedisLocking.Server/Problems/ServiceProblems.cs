@@ -28,6 +28,13 @@ internal static class ServiceProblems
         "The locks are unavailable",
         "The lock store did not respond. It is unknown whether the request was applied. Try again.");
 
+    public static ProblemHttpResult UnsafeEvictionPolicy(HttpContext context) => CreateRetryable(
+        context,
+        StatusCodes.Status503ServiceUnavailable,
+        ProblemCodes.Unavailable,
+        "Redis can evict held locks",
+        "No lock can be acquired until the maxmemory-policy of Redis is set to noeviction.");
+
     public static ProblemHttpResult CommandRejected(HttpContext context) => CreateRetryable(
         context,
         StatusCodes.Status503ServiceUnavailable,

@@ -28,6 +28,9 @@ internal sealed class StoreFailure : Exception
     /// <summary>Gets a value indicating whether too few replicas acknowledge writes, so that a retry should wait for them.</summary>
     public bool LacksReplicas { get; init; }
 
+    /// <summary>Gets a value indicating whether the call wasn't sent, because the eviction policy of the server can't protect a lock.</summary>
+    public bool WouldBeEvicted { get; init; }
+
     /// <summary>Gets a value indicating whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
     public bool IsPermanent { get; init; }
 

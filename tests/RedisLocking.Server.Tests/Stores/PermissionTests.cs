@@ -65,4 +65,18 @@ public sealed class PermissionTests
         response.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         response["title"].ShouldBe("Redis rejected a command");
     }
+
+    [Fact]
+    public async Task Acquisition_on_a_Redis_that_evicts_by_TTL_reports_the_setting()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await redis.CliAsync("CONFIG", "SET", "maxmemory", "100mb");
+        await redis.CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
+        await using var service = await TestService.StartAsync(redis, "Redis:OperationDeadline=00:00:30");
+
+        var response = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" });
+
+        response.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        response["detail"].ShouldNotBeNull().ShouldContain("maxmemory-policy");
+    }
 }
