@@ -28,7 +28,7 @@ internal sealed class CartScenario : IScenario
 
     public string Summary => "MediatR messages lock overlapping lists of products";
 
-    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(300);
+    public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(280);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
