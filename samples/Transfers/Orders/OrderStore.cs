@@ -8,6 +8,9 @@ public sealed class OrderStore(IVersionedStore store)
 {
     private const string Head = "head";
 
+    // A transaction has at most 1,000 operations.
+    private const int LinesPerRead = 500;
+
     /// <summary>Appends a line to the order.</summary>
     public async Task AddLineAsync(string order, string text)
     {
@@ -35,10 +38,18 @@ public sealed class OrderStore(IVersionedStore store)
         while (true)
         {
             var head = await group.ReadAsync([Head]);
-            var names = Enumerable.Range(0, head.Member<int>(Head)?.Value ?? 0).Select(GetLineName).ToList();
-            var lines = await group.ReadAsync(names);
-            if (lines.Version == head.Version)
-                return [.. names.Select(name => lines.Member<string>(name)!.Value)];
+            var names = Enumerable.Range(0, head.Member<int>(Head)?.Value ?? 0).Select(GetLineName);
+            List<string> lines = [];
+            var isUnchanged = true;
+            foreach (var page in names.Chunk(LinesPerRead))
+            {
+                var snapshot = await group.ReadAsync(page);
+                isUnchanged &= snapshot.Version == head.Version;
+                lines.AddRange(page.Select(name => snapshot.Member<string>(name)!.Value));
+            }
+
+            if (isUnchanged)
+                return lines;
         }
     }
 

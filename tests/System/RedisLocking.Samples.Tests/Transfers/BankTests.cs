@@ -82,6 +82,17 @@ public sealed class BankTests
         (await new OrderStore(store).ReadAsync("1")).Order().ShouldBe(Enumerable.Range(0, 8).Select(desk => $"by {desk}"));
     }
 
+    [Fact]
+    public async Task Order_with_more_lines_than_fit_in_one_transaction_is_read_whole()
+    {
+        var orders = new OrderStore(new InMemoryVersionedStore());
+        string[] lines = [.. Enumerable.Range(0, 1_200).Select(number => $"line {number}")];
+        foreach (var line in lines)
+            await orders.AddLineAsync("1", line);
+
+        (await orders.ReadAsync("1")).ShouldBe(lines);
+    }
+
     private static async Task<Bank> OpenAsync(IVersionedStore store)
     {
         var bank = new Bank(store);
