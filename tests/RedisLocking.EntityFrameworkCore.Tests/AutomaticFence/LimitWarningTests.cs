@@ -52,7 +52,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => Db.Products.CountAsync()));
 
-        ShouldLogRemedyOnce("IdleLimit");
+        ShouldLogRemedyOnce("set an idle limit");
     }
 
     [Fact]
