@@ -17,7 +17,7 @@ public sealed class MisreadSettingTests
     [InlineData("RedisLocking:MaxHold=24:00:00", "would be read as 24 days. If you mean 1 day, write 24h. Otherwise, write 24.00:00:00.")]
     [InlineData("RedisLocking:Ttl=30", "RedisLocking:Ttl is '30', which would be read as 30 days. If you mean 30 seconds, write 30s.")]
     [InlineData("RedisLocking:Deadlocks:SearchAfter=0:01", "RedisLocking:Deadlocks:SearchAfter is '0:01', which would be read as 1 minute.")]
-    [InlineData("RedisLocking:KeyPrefx=shop", "RedisLocking:KeyPrefx is unknown. Did you mean KeyPrefix? If it's a setting of your application, move it")]
+    [InlineData("RedisLocking:KeyPrefx=shop", "RedisLocking:KeyPrefx is unknown. Did you mean KeyPrefix?")]
     [InlineData("RedisLocking:Prefix=shop", "RedisLocking:Prefix is unknown. Did you mean KeyPrefix?")]
     [InlineData("RedisLocking:Deadlock:Detect=false", "RedisLocking:Deadlock is unknown. Did you mean Deadlocks?")]
     [InlineData("RedisLocking:Quorum=a,b,c", "The name of its first element is RedisLocking:Quorum:0.")]
@@ -37,7 +37,7 @@ public sealed class MisreadSettingTests
     }
 
     [Theory]
-    [InlineData("Redis:KeyPrefx=shop", "Redis:KeyPrefx is unknown")]
+    [InlineData("Redis:KeyPrefx=shop", "Redis:KeyPrefx is unknown. Did you mean KeyPrefix? If it's a setting of your application, move it")]
     [InlineData("Redis:MaxOutage=30", "Redis:MaxOutage is '30'")]
     public async Task Misread_setting_of_a_keyed_provider_fails_the_startup(string setting, string error)
     {
