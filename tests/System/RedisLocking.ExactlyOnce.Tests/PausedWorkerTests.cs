@@ -23,7 +23,7 @@ public sealed class PausedWorkerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stale_save_of_a_paused_job_leader_or_lease_is_rejected_only_inside_RunWithFenceAsync()
+    public async Task Stale_save_of_a_paused_worker_is_rejected_only_in_a_job_or_inside_RunWithFenceAsync()
     {
         var holdFile = Path.Combine(_directory.FullName, InvoiceWorker.HoldFile);
         await File.WriteAllTextAsync(holdFile, "");
@@ -38,12 +38,14 @@ public sealed class PausedWorkerTests : IAsyncLifetime
         await first.WaitForExitAsync();
 
         second.ExitCode.ShouldBe(0, second.Log);
-        foreach (var kind in InvoiceWorker.Kinds)
+        foreach (var name in (string[])["fenced-job", "fenced-leader", "fenced-lease", "plain-job"])
         {
-            first.Log.ShouldContain($"A write under lock 'fenced-{kind}' was rejected");
-            first.Log.ShouldContain($"Invoices of fenced-{kind}: 1");
-            first.Log.ShouldContain($"Invoices of plain-{kind}: 2");
+            first.Log.ShouldContain($"A write under lock '{name}' was rejected");
+            first.Log.ShouldContain($"Invoices of {name}: 1");
         }
+
+        first.Log.ShouldContain("Invoices of plain-leader: 2");
+        first.Log.ShouldContain("Invoices of plain-lease: 2");
 
         bool HaveAllQueried() => first.Log.AsSpan().Count(InvoiceWorker.QueriedMessage) == 2 * InvoiceWorker.Kinds.Count;
     }
