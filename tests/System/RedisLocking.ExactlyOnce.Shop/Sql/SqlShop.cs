@@ -8,7 +8,14 @@ internal static class SqlShop
     {
         services.AddDbContext<ShopDb>(Configure);
         services.AddScoped(provider => new UnfencedContextFactory(options => Configure(provider, options)));
-        services.AddFence<ShopDb>(options => options.StoreAnswers = true);
+        services.AddFence<ShopDb>(options =>
+        {
+            options.StoreAnswers = true;
+
+            // As the manual advises, because the next holder can't terminate a paused transaction on MySQL.
+            if (database == Database.MySql)
+                options.IdleLimit = TimeSpan.FromSeconds(1);
+        });
         services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<RegisterUser>());
         services.AddControllers();
 
