@@ -81,7 +81,8 @@ public sealed class RequestRecordsTests : IDisposable
         new RecordAddress(new RecordKey(application), Encoding.UTF8.GetBytes(content)));
 
     private Task<Verdict> BeginAsync(IdempotentRequest request, long token) =>
-        new RequestRecords(_locks.Answers, request, KeepFor).BeginAndGetVerdictAsync(new FencingToken(token), prefetched: null, CancellationToken.None);
+        new RequestRecords(_locks.Answers, request, KeepFor)
+            .BeginAndGetVerdictAsync(new FakeLease(new FencingToken(token)), prefetched: null, CancellationToken.None);
 
     private ValueTask<bool> StoreAsync(IdempotentRequest request, Verdict verdict, long token)
     {
