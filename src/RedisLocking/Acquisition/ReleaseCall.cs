@@ -35,15 +35,14 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, 
 
     public override void OnReply(long reply)
     {
+        // A lease expires on the local clock before it expires in Redis, so Redis might still have it after its holder was notified of the loss.
+        var wasHeld = reply != 0 && !entry.WasLost;
         if (result is not null)
-        {
-            // A lease expires on the local clock before it expires in Redis, so Redis might still have it after its holder was notified of the loss.
-            var wasHeld = reply != 0 && !entry.WasLost;
             coordinator.Host.OnReleased(entry, wasHeld);
-            result.SetResult(wasHeld);
-        }
 
+        // Complete the result last. Otherwise, the caller's next acquisition could join this coordinator, and be logged in the context of this release.
         coordinator.OnReleased(entry);
+        result?.SetResult(wasHeld);
     }
 
     public override void OnFailure(StoreFailure failure)
@@ -72,16 +71,19 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, 
     private void Fail(StoreFailure failure)
     {
         if (result is not null)
-        {
             coordinator.Host.OnReleaseFailed(entry, failure);
-            var outcome = coordinator.Host.IsClosing
-                ? "The provider has been disposed, so the lock might stay held until its TTL expires. Release leases before you dispose their provider."
-                : "The lock is released as soon as Redis responds, or when its TTL expires.";
-            var message = $"The release of lock '{entry.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
-            result.SetException(new LockUnavailableException(entry.Keys.Name, message, failure));
-            _ = result.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
-        }
 
         coordinator.OnReleased(entry);
+        result?.SetException(CreateException(failure));
+        _ = result?.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
+    }
+
+    private LockUnavailableException CreateException(StoreFailure failure)
+    {
+        var outcome = coordinator.Host.IsClosing
+            ? "The provider has been disposed, so the lock might stay held until its TTL expires. Release leases before you dispose their provider."
+            : "The lock is released as soon as Redis responds, or when its TTL expires.";
+        var message = $"The release of lock '{entry.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
+        return new LockUnavailableException(entry.Keys.Name, message, failure);
     }
 }

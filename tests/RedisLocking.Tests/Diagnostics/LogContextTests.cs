@@ -12,32 +12,70 @@ public sealed class LogContextTests : DedicatedRedisTestBase
     [Fact]
     public async Task Entries_for_an_acquisition_a_release_and_a_failure_have_the_scope_and_trace_of_their_request()
     {
+        var (mutex, requests) = await StartAsync();
+
+        var lease = await requests.RunAsync("acquire", () => mutex.AcquireAsync(TimeSpan.Zero));
+        await requests.RunAsync("release", lease.ReleaseAsync);
+        await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha", "-eval");
+        await Should.ThrowAsync<LockUnavailableException>(() => requests.RunAsync("fail", () => mutex.AcquireAsync(TimeSpan.Zero)));
+
+        var entries = requests.Log.Entries;
+        await Eventually.BecomesTrueAsync(() => entries.Any(entry => entry.Level >= LogLevel.Warning), "the failure was logged");
+        entries.Select(entry => entry.Scope).Distinct().ShouldBe(["acquire", "release", "fail"], ignoreOrder: true);
+        entries.ShouldAllBe(entry => entry.Trace == entry.Scope);
+    }
+
+    [Fact]
+    public async Task Acquisition_that_starts_as_soon_as_a_release_completes_is_logged_in_its_own_scope()
+    {
+        var (mutex, requests) = await StartAsync();
+        var lease = await requests.RunAsync("acquire", () => mutex.AcquireAsync(TimeSpan.Zero));
+
+        await using var nextLease = await requests.RunAsync("release", () => new ValueTask<ILockLease>(ReleaseAndAcquireAsync()));
+
+        requests.Log.Entries.Select(entry => entry.Scope).ShouldBe(["acquire", "release", "next"]);
+
+        Task<ILockLease> ReleaseAndAcquireAsync() => lease.ReleaseAsync().AsTask()
+            .ContinueWith(_ => AcquireNextAsync(), CancellationToken.None, TaskContinuationOptions.None, new InlineScheduler())
+            .Unwrap();
+
+        Task<ILockLease> AcquireNextAsync() => requests.RunAsync("next", () => mutex.AcquireAsync(TimeSpan.Zero));
+    }
+
+    private async Task<(IDistributedLock Mutex, Requests Requests)> StartAsync()
+    {
         var network = DisposeAfterTest(TcpProxy.Start(Server.Port));
-        using var log = new ContextLog();
+        var log = new ContextLog();
         var options = new RedisLockOptions { ConnectionString = network.Endpoint, OperationDeadline = TestTimeouts.ServerCall };
         var locks = DisposeAfterTest(new RedisLockProvider(options, loggerFactory: log));
         await locks.WarmUpAsync();
+        return (locks.Mutex("order"), new Requests(network, log));
+    }
 
-        var lease = await RunRequestAsync("acquire", () => locks.Mutex("order").AcquireAsync(TimeSpan.Zero));
-        await RunRequestAsync("release", lease.ReleaseAsync);
-        await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha", "-eval");
-        await Should.ThrowAsync<LockUnavailableException>(() => RunRequestAsync("fail", () => locks.Mutex("order").AcquireAsync(TimeSpan.Zero)));
-
-        await Eventually.BecomesTrueAsync(() => log.Entries.Any(entry => entry.Level >= LogLevel.Warning), "the failure was logged");
-        log.Entries.Select(entry => entry.Scope).Distinct().ShouldBe(["acquire", "release", "fail"], ignoreOrder: true);
-        log.Entries.ShouldAllBe(entry => entry.Trace == entry.Scope);
-
-        async Task<T> RunRequestAsync<T>(string request, Func<ValueTask<T>> call)
+    /// <summary>Runs each call in a separate log scope and trace.</summary>
+    private sealed record Requests(TcpProxy Network, ContextLog Log)
+    {
+        public async Task<T> RunAsync<T>(string request, Func<ValueTask<T>> call)
         {
             using var span = new Activity("request").AddBaggage("request", request).Start();
-            using var scope = log.BeginScope(request);
+            using var scope = Log.BeginScope(request);
 
             // A reply that arrives before it's awaited would be delivered on the caller's thread.
-            network.HoldReplies();
+            Network.HoldReplies();
             var result = call().AsTask();
-            network.PassReplies();
+            Network.PassReplies();
             return await result.WithTestTimeout();
         }
+    }
+
+    /// <summary>Runs a continuation before the thread that has completed its task can continue, as if that thread were preempted.</summary>
+    private sealed class InlineScheduler : TaskScheduler
+    {
+        protected override void QueueTask(Task task) => TryExecuteTask(task);
+
+        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => TryExecuteTask(task);
+
+        protected override IEnumerable<Task> GetScheduledTasks() => [];
     }
 
     private sealed record Entry(LogLevel Level, string Message, string? Scope, string? Trace);
