@@ -81,11 +81,13 @@ public sealed class ConnectionStringTests
     [InlineData("a,b:6380", "a:0", "b:6380")]
     [InlineData("a,b,serviceName=main,password=x", "a:0", "b:0")]
     [InlineData("a:6379, password = x, b:6379,", "a:6379", "b:6379")]
-    [InlineData("!/run/redis@main/redis.sock", "/run/redis@main/redis.sock")]
     [InlineData("shop.redis.cache.windows.net:6380,password=a+b/c=,ssl=True,abortConnect=False", "shop.redis.cache.windows.net:6380")]
     [InlineData("clustercfg.shop.abc123.use1.cache.amazonaws.com:6379,ssl=true,user=app,password=x", "clustercfg.shop.abc123.use1.cache.amazonaws.com:6379")]
     [InlineData("localhost:55001,password=a{b}(c)~*!+-_.", "localhost:55001")]
     public void Valid_servers_are_accepted(string text, params string[] servers) => GetServers(text).ShouldBe(servers);
+
+    [Fact]
+    public void Parse_keeps_a_Unix_socket_whose_path_has_an_at_sign() => GetServers("!/run/redis@main/redis.sock").ShouldBe(["/run/redis@main/redis.sock"]);
 
     // Only newer clients can parse sentinelPassword, so the test calls the rules directly.
     [Fact]
