@@ -52,7 +52,11 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     /// Appends the commit to the command, which saves a round trip. As with autocommit, the write is then committed while its results are read.
     /// </summary>
     [SuppressMessage("Security", "CA2100", Justification = "It only appends a constant.")]
-    public void AppendCommit() => command.CommandText += "\n;COMMIT";
+    public void AppendCommit()
+    {
+        command.CommandText += "\n;COMMIT";
+        Guarded.OnSendingCommit();
+    }
 
     /// <summary>Discards the transaction, so that the command runs without it.</summary>
     public Task DiscardAsync()

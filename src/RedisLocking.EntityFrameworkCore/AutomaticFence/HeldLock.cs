@@ -114,6 +114,20 @@ internal sealed class HeldLock
         return locks;
     }
 
+    /// <summary>Determines whether the lease is still held. Unlike <see cref="IsLost"/>, this is accurate directly after the process was paused.</summary>
+    public bool IsStillHeld()
+    {
+        try
+        {
+            Lease.ThrowIfLost();
+            return true;
+        }
+        catch (LockLostException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
     public void AddTransaction(AutomaticFenceTransaction transaction)
     {

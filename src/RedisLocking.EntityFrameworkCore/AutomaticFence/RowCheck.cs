@@ -43,8 +43,8 @@ internal enum CheckResult
 internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
-    /// Gets whether the transaction commits without returning to the handler after this check. The default timeout for idle transactions is set only in that
-    /// case, because it could otherwise abort the transaction of a slow handler.
+    /// Gets whether the transaction commits without returning to the handler after this check. Only in that case is the default timeout for idle transactions as
+    /// short as the TTL, because it could otherwise abort the transaction of a slow handler.
     /// </summary>
     public bool IsCommitNext { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
@@ -64,6 +65,10 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     protected override GuardedTransaction? Guarded => state.Guarded is { } guarded && guarded.Represents(Inner) ? guarded : null;
 
+    private LockException? Termination => state.Fence?.FindTermination(Inner);
+
+    private bool IsRolledBackByFence => state.Fence is { WasRejected: true } || Termination is not null;
+
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
     /// <summary>
@@ -91,12 +96,12 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         await DisposeAsync().ConfigureAwait(false);
     }
 
-    // A failed or rejected transaction is only disposed. Its rollback might throw, which would hide the original failure.
+    // A failed, rejected or terminated transaction is only disposed. Its rollback might throw, which would hide the original failure.
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
         var hasFailed = EndOrFailGuarded();
-        if (!hasFailed && state.Fence is not { WasRejected: true })
+        if (!hasFailed && !IsRolledBackByFence)
             Inner.Rollback();
         Dispose();
     }
@@ -105,7 +110,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     {
         ThrowIfJoinedToHandler();
         var hasFailed = EndOrFailGuarded();
-        if (!hasFailed && state.Fence is not { WasRejected: true })
+        if (!hasFailed && !IsRolledBackByFence)
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }
@@ -117,6 +122,11 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         {
             Inner.Dispose();
             UnblockConnection();
+        }
+        catch (DbException failure)
+        {
+            ThrowIfTerminated(failure);
+            throw;
         }
         finally
         {
@@ -133,6 +143,11 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         {
             await Inner.DisposeAsync().ConfigureAwait(false);
             UnblockConnection();
+        }
+        catch (DbException failure)
+        {
+            ThrowIfTerminated(failure);
+            throw;
         }
         finally
         {
@@ -157,6 +172,13 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
             await connection.DisposeAsync().ConfigureAwait(false);
     }
 
+    // Disposing an open transaction rolls it back, but EF Core doesn't report that failure to the interceptors.
+    private void ThrowIfTerminated(DbException failure)
+    {
+        if (state.Fence?.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
+            throw termination;
+    }
+
     // After a rejection, a SQL Server connection must remain blocked while the transaction's owner or a [Fenced] handler might still use the transaction.
     private void UnblockConnection()
     {
@@ -179,6 +201,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     private void BeforeCommit()
     {
         ThrowIfJoinedToHandler();
+        if (Termination is { } termination)
+            ExceptionDispatchInfo.Throw(termination);
         if (Guarded is not { } guarded)
             return;
         if (guarded.HasHandler)

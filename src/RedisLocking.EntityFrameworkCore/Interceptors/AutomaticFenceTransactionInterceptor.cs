@@ -38,8 +38,16 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
     public void TransactionFailed(DbTransaction transaction, TransactionErrorEventData eventData) =>
         TransactionFailedAsync(transaction, eventData).GetAwaiter().GetResult();
 
-    public Task TransactionFailedAsync(DbTransaction transaction, TransactionErrorEventData eventData, CancellationToken cancellationToken = default) =>
-        FindFence(eventData.Context)?.AfterTransactionAsync(hasCommitted: false) ?? Task.CompletedTask;
+    public async Task TransactionFailedAsync(DbTransaction transaction, TransactionErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        if (FindFence(eventData.Context) is not { } fence)
+            return;
+
+        var termination = fence.DetectTermination(transaction, eventData.Exception);
+        await fence.AfterTransactionAsync(hasCommitted: false).ConfigureAwait(false);
+        if (termination is not null)
+            throw termination;
+    }
 
     public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
         RolledBackToSavepointAsync(transaction, eventData).GetAwaiter().GetResult();

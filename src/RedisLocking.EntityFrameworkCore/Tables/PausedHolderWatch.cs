@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Requests.Transactions;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Sql;
 
@@ -87,7 +88,7 @@ internal sealed class PausedHolderWatch : IDisposable
         // Create the logger first, because the context can be disposed as soon as its statement is unblocked.
         var logger = FencingLog.CreateLogger(_context);
         var contextName = _context.GetType().Name;
-        var ttl = held.Max(static entry => DbContextFencingOptions.GetDefaultIdleLimit(entry.Lease!));
+        var ttl = held.Max(static entry => DefaultIdleLimits.GetPauseThreshold(entry.Lease!));
         var connection = await SecondConnection.OpenAsync(_connection, _time).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
         {

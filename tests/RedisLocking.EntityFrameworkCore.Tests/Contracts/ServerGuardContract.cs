@@ -122,7 +122,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         await StockShouldBeAsync(98);
     }
 
-    // An option of -1 represents an infinite limit. Like the default, it leaves the setting unchanged.
+    // An option of -1 represents an infinite limit. Like the default outside of a request, it leaves the setting unchanged.
     [Theory]
     [InlineData(null, null, true)]
     [InlineData(9, 9, true)]
@@ -140,28 +140,19 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         };
         Scope = NewScope(options => options.IdleLimit = idleLimit);
         await Db.Database.OpenConnectionAsync();
-        var original = await ReadIdleLimitAsync();
+        var original = await Database.ReadIdleSecondsAsync(Db);
 
         foreach (var commits in new[] { true, false })
         {
             await using (var transaction = await Db.Database.BeginTransactionAsync())
             {
                 await (isGuarded ? Db.GuardAsync(Lease) : Lease.RunWithFenceAsync(() => BuyInBulkAsync(Db)));
-                (await ReadIdleLimitAsync()).ShouldBe(expectedSeconds ?? original);
+                (await Database.ReadIdleSecondsAsync(Db)).ShouldBe(expectedSeconds ?? original);
                 if (commits)
                     await transaction.CommitAsync();
             }
 
-            (await ReadIdleLimitAsync()).ShouldBe(original);
-        }
-
-        async Task<int> ReadIdleLimitAsync()
-        {
-            var query = Database.IsMySql
-                ? "SELECT @@session.wait_timeout"
-                : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
-            var limit = await TestDatabase.ExecuteScalarAsync(Db, query);
-            return Convert.ToInt32(limit);
+            (await Database.ReadIdleSecondsAsync(Db)).ShouldBe(original);
         }
     }
 }

@@ -1,4 +1,6 @@
 using System.Data.Common;
+using System.Globalization;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
@@ -55,10 +57,19 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
             return;
         }
 
-        var sessionId = await ExecuteScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+        var sessionId = await ExecuteUnseenAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
 
         // The second argument makes PostgreSQL wait up to 30 seconds for the session to exit.
         await ExecuteScalarAsync(other, IsMySql ? $"KILL {sessionId}" : $"SELECT pg_terminate_backend({sessionId}, 30000)");
+    }
+
+    /// <summary>Returns how long the session of a context can be idle in a transaction. This doesn't expose the transaction to the fence.</summary>
+    public async Task<int> ReadIdleSecondsAsync(DbContext db)
+    {
+        var query = IsMySql
+            ? "SELECT @@session.wait_timeout"
+            : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
+        return Convert.ToInt32(await ExecuteUnseenAsync(db, query), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Runs a statement directly on the connection of a context, as Dapper would, so that EF Core doesn't see it.</summary>
@@ -82,6 +93,24 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         command.Transaction = db.Database.CurrentTransaction?.GetDbTransaction();
         command.CommandText = sql;
         return command;
+    }
+
+    /// <summary>Runs a statement like <see cref="ExecuteScalarAsync"/>, but without the call to <c>GetDbTransaction()</c> that the fence observes.</summary>
+    public static async Task<object?> ExecuteUnseenAsync(DbContext db, string sql)
+    {
+        var connection = db.GetService<IRelationalConnection>();
+        await connection.OpenAsync(CancellationToken.None);
+        try
+        {
+            await using var command = connection.DbConnection.CreateCommand();
+            command.Transaction = connection.CurrentTransaction?.GetDbTransaction();
+            command.CommandText = sql;
+            return await command.ExecuteScalarAsync();
+        }
+        finally
+        {
+            await connection.CloseAsync();
+        }
     }
 
     // The providers' option builders have different types, so each passes its own ExecutionStrategy method.
