@@ -16,6 +16,7 @@ internal sealed class HeldLock
 
     private readonly DateTimeOffset _createdAt;
     private readonly List<AutomaticFenceTransaction> _transactions = [];
+    private long _rowUpdatedAtTicks;
 
     private HeldLock(ILockLease lease, RunningRequest request)
     {
@@ -23,6 +24,7 @@ internal sealed class HeldLock
         Request = request;
         Entry = FenceEntry.FromSingle(lease);
         _createdAt = Now;
+        _rowUpdatedAtTicks = _createdAt.UtcTicks;
     }
 
     public ILockLease Lease { get; }
@@ -67,6 +69,14 @@ internal sealed class HeldLock
     /// </summary>
     /// <remarks>The limit is half of the minimum age at which a row is removed, which leaves a safety margin.</remarks>
     public bool MayPredateCleanup => IsLost && Now - _createdAt > FenceAge.Min / 2;
+
+    /// <summary>Gets whether a commit that writes must update the fence row, as opposed to only locking it in shared mode.</summary>
+    /// <remarks>
+    /// The update makes an older snapshot of the next holder fail, but excludes the lease's other writes until the commit. A job or leader often writes in
+    /// parallel, and its next holder begins its transactions under the lock, so its row is updated only often enough to outlast the cleanup.
+    /// </remarks>
+    public bool NeedsRowUpdate =>
+        Request is not RunningLease { IsAutomatic: true } || Now.UtcTicks - Volatile.Read(ref _rowUpdatedAtTicks) > FenceAge.Min.Ticks / 2;
 
     /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
     public bool HasRead { get; set; }
@@ -113,6 +123,8 @@ internal sealed class HeldLock
             locks = RequestLocks.Find(request)?.CombineWith(locks) ?? locks;
         return locks;
     }
+
+    public void OnRowUpdated() => Volatile.Write(ref _rowUpdatedAtTicks, Now.UtcTicks);
 
     /// <summary>Determines whether the lease is still held. Unlike <see cref="IsLost"/>, this is accurate directly after the process was paused.</summary>
     public bool IsStillHeld()

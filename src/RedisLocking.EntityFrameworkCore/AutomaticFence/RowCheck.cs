@@ -71,14 +71,7 @@ internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransactio
     /// <summary>Creates a check that verifies the tokens, and locks their rows until the transaction ends.</summary>
     public static RowCheck Lock(AutomaticFenceTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
 
-    /// <summary>Creates the check that directly precedes a commit.</summary>
-    /// <remarks>
-    /// An update would conflict with another open transaction of the same lease, which could wait for the row or fail with a serialization error.
-    /// In that case, the row is only locked.
-    /// </remarks>
-    public static RowCheck BeforeCommit(AutomaticFenceTransaction transaction, SqlEffect effect, bool hasOtherTransaction)
-    {
-        var updatesRows = effect.Writes() && !hasOtherTransaction;
-        return new(updatesRows ? RowState.Updated : RowState.Locked, transaction, effect) { IsCommitNext = true };
-    }
+    /// <summary>Creates a check that directly precedes a commit.</summary>
+    public static RowCheck BeforeCommit(RowState state, AutomaticFenceTransaction transaction, SqlEffect effect) =>
+        new(state, transaction, effect) { IsCommitNext = true };
 }

@@ -12,20 +12,26 @@ internal sealed class RowUpdateGate
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private TaskCompletionSource? _opened;
+    private volatile LockSet _updatedLocks = [];
 
-    public void Close() => Interlocked.CompareExchange(ref _opened, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
+    /// <summary>Closes the gate for the transactions of the locks whose rows are about to be updated.</summary>
+    public void Close(LockSet locks)
+    {
+        _updatedLocks = locks;
+        Interlocked.CompareExchange(ref _opened, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
+    }
 
     public void Open() => Interlocked.Exchange(ref _opened, null)?.SetResult();
 
-    /// <summary>Waits until the gate opens, or opens it after <see cref="MaxWait"/>.</summary>
-    public async Task WaitAsync(TimeProvider time, CancellationToken cancellationToken)
+    /// <summary>Waits until the gate is open for the transactions of a lock, or opens it after <see cref="MaxWait"/>.</summary>
+    public async Task WaitAsync(HeldLock held, CancellationToken cancellationToken)
     {
-        if (Volatile.Read(ref _opened) is not { } opened)
+        if (Volatile.Read(ref _opened) is not { } opened || !_updatedLocks.Contains(held))
             return;
 
         try
         {
-            await opened.Task.WaitAsync(MaxWait, time, cancellationToken).ConfigureAwait(false);
+            await opened.Task.WaitAsync(MaxWait, held.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

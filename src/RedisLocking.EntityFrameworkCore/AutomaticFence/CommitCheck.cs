@@ -1,0 +1,36 @@
+using RedisLocking.EntityFrameworkCore.Commands;
+
+namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+
+/// <summary>Checks the fencing tokens directly before a commit, and determines which fence rows that commit updates instead of only locking them.</summary>
+internal static class CommitCheck
+{
+    /// <inheritdoc cref="FenceChecker.EnsureRowStateAsync"/>
+    public static async Task<CheckResult> RunAsync(
+        FenceChecker checker, AutomaticFenceTransaction transaction, SqlEffect effect, CancellationToken cancellationToken)
+    {
+        var toUpdate = effect.Writes() ? transaction.Locks.FindAll(static held => held.NeedsRowUpdate) : [];
+        var toLock = transaction.Locks.Except(toUpdate);
+        if (toLock.Count > 0)
+        {
+            var check = RowCheck.BeforeCommit(RowState.Locked, transaction, effect);
+            var result = await checker.EnsureRowStateAsync(toLock, check, cancellationToken).ConfigureAwait(false);
+            if (result != CheckResult.Passed || toUpdate.Count == 0)
+                return result;
+        }
+
+        var state = TryReserveRows(checker, transaction, toUpdate) ? RowState.Updated : RowState.Locked;
+        return await checker.EnsureRowStateAsync(toUpdate, RowCheck.BeforeCommit(state, transaction, effect), cancellationToken).ConfigureAwait(false);
+    }
+
+    // An update would conflict with another open transaction of the same lease, which could wait for the row or fail with a serialization error.
+    private static bool TryReserveRows(FenceChecker checker, AutomaticFenceTransaction transaction, LockSet locks)
+    {
+        // The gate must be closed before the search, which would otherwise miss a transaction that begins a moment later.
+        transaction.UpdateGate.Close(locks);
+        var hasOtherTransaction = locks.Exists(held => held.HasOpenTransactionOtherThan(transaction) || checker.Rows.IsLockedByOther(held));
+        if (hasOtherTransaction)
+            transaction.UpdateGate.Open();
+        return !hasOtherTransaction;
+    }
+}
