@@ -102,6 +102,9 @@ internal sealed class HeldLock
     /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
     public bool HasIndependentCommits => RunningRequest.Find(static request => request is RunningLease) is not null && IsUsedByRunningLease();
 
+    /// <summary>Gets the semaphore of <see cref="RecordingTurn"/>.</summary>
+    public SemaphoreSlim RecordingGate { get; } = new(1);
+
     public TimeProvider Time => Request.Transactions?.Time ?? TimeProvider.System;
 
     private DateTimeOffset Now => Time.GetUtcNow();
