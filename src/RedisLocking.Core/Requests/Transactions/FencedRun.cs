@@ -80,6 +80,13 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) =>
         Transaction!.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken);
 
+    /// <inheritdoc cref="OpenTransaction.OnInputRejected"/>
+    public async Task OnInputRejectedAsync()
+    {
+        await _handlerRequest!.WaitForNestedAsync().ConfigureAwait(false);
+        Transaction!.OnInputRejected();
+    }
+
     /// <summary>Waits for the nested requests that are still running, and then writes the stored response, if there is one, and commits.</summary>
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)

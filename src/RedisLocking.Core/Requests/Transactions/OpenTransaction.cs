@@ -17,6 +17,7 @@ internal sealed class OpenTransaction
     private readonly List<ILockLease> _leases = [];
     private volatile ILockLease[] _guards = []; // Volatile, because requests in other scopes read it.
     private Exception? _failure;
+    private bool _hasNestedRequests;
     private bool _isCommitSent;
 
     public OpenTransaction(IFencedWork work, IFencedTransaction database, IServiceProvider scope, OpenTransaction? outer)
@@ -53,6 +54,7 @@ internal sealed class OpenTransaction
     /// <inheritdoc cref="DependOnAsync"/>
     public async Task DependOnNestedLeaseAsync(ILockLease lease, bool isGuard, CancellationToken cancellationToken)
     {
+        _hasNestedRequests = true;
         if (_outer is not null)
             await _outer.DependOnNestedLeaseAsync(lease, isGuard, cancellationToken).ConfigureAwait(false);
         await DependOnAsync(lease, isGuard, cancellationToken).ConfigureAwait(false);
@@ -115,6 +117,14 @@ internal sealed class OpenTransaction
             PreventCommit(failure);
             throw;
         }
+    }
+
+    /// <summary>Reports that the handler has rejected its input, so that it leaves its changes unsaved on purpose.</summary>
+    /// <remarks>This has no effect after a nested request, because the changes might be ones that its handler has forgotten to save.</remarks>
+    public void OnInputRejected()
+    {
+        if (!_hasNestedRequests && _database is IDiscardsUnsavedChanges database)
+            database.DiscardChangesIfNothingIsSaved();
     }
 
     /// <summary>Prevents the commit, because a part of the work has failed.</summary>
