@@ -16,6 +16,11 @@ if (builder.Configuration["Invoices"] is { } invoices)
 
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;
+if (builder.Configuration.GetValue<bool>("Stock"))
+{
+    await StockWorker.RunAsync(builder, database, connection);
+    return;
+}
 
 builder.AddRedisLocks(configure: options => options.Ttl = TimeSpan.FromSeconds(1));
 builder.Services.AddScoped<RequestStop>();

@@ -12,7 +12,7 @@ internal static class SqlShop
         {
             options.StoreAnswers = true;
 
-            // As the manual advises, because the next holder can't terminate a paused transaction on MySQL.
+            // The next holder can't terminate a paused transaction on MySQL, and the default limit would make each case wait for two minutes.
             if (database == Database.MySql)
                 options.IdleLimit = TimeSpan.FromSeconds(1);
         });
@@ -44,7 +44,7 @@ internal static class SqlShop
         return created is null ? Results.BadRequest("taken") : Results.Created($"/users/{created.Id}", created);
     }
 
-    private static DbContextOptionsBuilder Use(this DbContextOptionsBuilder options, Database database, string connection) => database switch
+    public static DbContextOptionsBuilder Use(this DbContextOptionsBuilder options, Database database, string connection) => database switch
     {
         Database.PostgreSql => options.UseNpgsql(connection),
         Database.MySql => options.UseMySql(connection, ServerVersion.AutoDetect(connection)),

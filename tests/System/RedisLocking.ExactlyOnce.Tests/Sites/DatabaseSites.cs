@@ -22,7 +22,7 @@ public sealed class LayeredSite : PostgreSqlSite
         [$"--ConnectionStrings:Redis={redis}", $"--ConnectionStrings:Shop={connectionString}", "--RedisLocking:Ttl=00:00:01"];
 }
 
-public sealed class MySqlSite() : Site(Database.MySql)
+public class MySqlSite() : Site(Database.MySql)
 {
     protected override async Task<string> StartDatabaseAsync()
     {
@@ -30,6 +30,18 @@ public sealed class MySqlSite() : Site(Database.MySql)
         DisposeAfterTests(server);
         return $"{server.ConnectionString};Database=shop";
     }
+}
+
+/// <summary>Runs the <see cref="StockWorker"/> on PostgreSQL.</summary>
+public sealed class PostgreSqlStockSite : PostgreSqlSite
+{
+    protected override string[] GetSettings(string redis, string connectionString) => [.. base.GetSettings(redis, connectionString), "--Stock=true"];
+}
+
+/// <summary>Runs the <see cref="StockWorker"/> on MariaDB or MySQL.</summary>
+public sealed class MySqlStockSite : MySqlSite
+{
+    protected override string[] GetSettings(string redis, string connectionString) => [.. base.GetSettings(redis, connectionString), "--Stock=true"];
 }
 
 public sealed class MongoSite() : Site(Database.MongoDB)
