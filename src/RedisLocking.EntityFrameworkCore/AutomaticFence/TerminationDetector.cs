@@ -40,21 +40,19 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
         if (!CanBeTerminated(transaction) || !MayHaveBeenTerminated(transaction))
             return;
 
-        Exception? probeFailure = null;
         try
         {
             if (transaction.FindSession(connection.DbConnection) is { } session)
                 await session.ExecuteAsync("SELECT 1", [], cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
+        catch (Exception failure) when (Detect(transaction, failure) is { } termination)
         {
-            // If the cause isn't a termination, the commit reports it.
-            probeFailure = failure;
+            throw termination;
         }
 
-        var termination = DetectCore(transaction, probeFailure);
-        if (termination is not null)
-            throw termination;
+        // The driver might have noticed the termination earlier, and closed the connection.
+        if (DetectCore(transaction, failure: null) is { } previous)
+            throw previous;
     }
 
     private bool CanBeTerminated([NotNullWhen(true)] AutomaticFenceTransaction? transaction) =>
