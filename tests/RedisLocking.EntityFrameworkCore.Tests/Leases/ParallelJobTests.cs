@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.EntityFrameworkCore.Tests.Leases;
 
 /// <summary>Tests that the parallel writes of a job affect each other no more than they do without the fence.</summary>
-public abstract class ParallelJobContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+public abstract class ParallelJobTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     private int _runs;
 
@@ -124,7 +124,7 @@ public abstract class ParallelJobContract(Databases databases, Provider provider
 }
 
 [Tier.System]
-public sealed class PostgreSqlParallelJobTests(Databases databases) : ParallelJobContract(databases, Provider.PostgreSql);
+public sealed class PostgreSqlParallelJobTests(Databases databases) : ParallelJobTests(databases, Provider.PostgreSql);
 
 [Tier.System]
-public sealed class MySqlConnectorParallelJobTests(Databases databases) : ParallelJobContract(databases, Provider.MySqlConnector);
+public sealed class MySqlConnectorParallelJobTests(Databases databases) : ParallelJobTests(databases, Provider.MySqlConnector);

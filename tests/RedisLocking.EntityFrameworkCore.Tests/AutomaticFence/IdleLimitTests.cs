@@ -1,7 +1,7 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 /// <summary>Tests which transactions get an idle limit if the application has set none, by reading the setting of the database session.</summary>
-public abstract class IdleLimitContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+public abstract class IdleLimitTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     private const int DefaultSeconds = 120;
 
@@ -112,11 +112,11 @@ public abstract class IdleLimitContract(Databases databases, Provider provider) 
 }
 
 [Tier.System]
-public sealed class PostgreSqlIdleLimitTests(Databases databases) : IdleLimitContract(databases, Provider.PostgreSql);
+public sealed class PostgreSqlIdleLimitTests(Databases databases) : IdleLimitTests(databases, Provider.PostgreSql);
 
 [Tier.System]
-public sealed class MySqlConnectorIdleLimitTests(Databases databases) : IdleLimitContract(databases, Provider.MySqlConnector);
+public sealed class MySqlConnectorIdleLimitTests(Databases databases) : IdleLimitTests(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class MySqlDataIdleLimitTests(Databases databases) : IdleLimitContract(databases, Provider.MySqlData);
+public sealed class MySqlDataIdleLimitTests(Databases databases) : IdleLimitTests(databases, Provider.MySqlData);

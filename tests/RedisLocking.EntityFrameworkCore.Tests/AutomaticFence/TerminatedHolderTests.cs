@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 /// <summary>Tests what a request receives after the database has terminated its transaction. The tests close the session as the database would.</summary>
-public abstract class TerminatedHolderContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+public abstract class TerminatedHolderTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     public enum NextStep
     {
@@ -154,11 +154,11 @@ public abstract class TerminatedHolderContract(Databases databases, Provider pro
 }
 
 [Tier.System]
-public sealed class PostgreSqlTerminatedHolderTests(Databases databases) : TerminatedHolderContract(databases, Provider.PostgreSql);
+public sealed class PostgreSqlTerminatedHolderTests(Databases databases) : TerminatedHolderTests(databases, Provider.PostgreSql);
 
 [Tier.System]
-public sealed class MySqlConnectorTerminatedHolderTests(Databases databases) : TerminatedHolderContract(databases, Provider.MySqlConnector);
+public sealed class MySqlConnectorTerminatedHolderTests(Databases databases) : TerminatedHolderTests(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class MySqlDataTerminatedHolderTests(Databases databases) : TerminatedHolderContract(databases, Provider.MySqlData);
+public sealed class MySqlDataTerminatedHolderTests(Databases databases) : TerminatedHolderTests(databases, Provider.MySqlData);
