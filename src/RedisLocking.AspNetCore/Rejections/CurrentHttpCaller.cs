@@ -1,6 +1,4 @@
-using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Requests.Messages;
@@ -12,11 +10,8 @@ namespace RedisLocking.AspNetCore.Rejections;
 /// Exposes the current HTTP request to the messages that it sends, such as MediatR requests, so that their lock names can use a claim, a cookie, or a
 /// computed value.
 /// </summary>
-internal sealed class CurrentHttpCaller(IHttpContextAccessor accessor, IOptions<LockingOptions> options, IServiceProviderIsService? services = null)
-    : HttpCaller
+internal sealed class CurrentHttpCaller(IHttpContextAccessor accessor, IOptions<LockingOptions> options) : HttpCaller
 {
-    public override bool MayServeRequests => services?.IsService(typeof(IServer)) ?? true;
-
     protected override bool HasDisconnected => accessor.HttpContext?.HasClientDisconnected() is true;
 
     public override Func<PlaceholderValue> GetReader(LockPlaceholder placeholder)

@@ -9,9 +9,6 @@ internal abstract class HttpCaller
 {
     public const string PropertyRemedy = "put the value in a property of the message, and refer to that property in the template";
 
-    /// <summary>Gets a value indicating whether the application might have a web server. It's false for a worker.</summary>
-    public abstract bool MayServeRequests { get; }
-
     protected abstract bool HasDisconnected { get; }
 
     /// <summary>Determines whether a placeholder in a lock template gets its value from the HTTP request instead of a property of the message.</summary>
