@@ -2,7 +2,8 @@ namespace RedisLocking;
 
 /// <summary>
 /// The exception that is thrown when a value can't be used in a lock name because it's missing, empty, unreadable, or invalid.
-/// The message is safe to show to the client: it includes the placeholder and the violated rule, but never the value.
+/// The message includes the placeholder and the violated rule, but never the value. For a locked message, such as a MediatR request, it also includes
+/// that message's type, and the remedies for a missing value. The library's HTTP responses omit both.
 /// </summary>
 public sealed class LockTemplateValueException : ArgumentException
 {

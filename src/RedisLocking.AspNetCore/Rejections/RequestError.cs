@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
@@ -25,7 +26,7 @@ internal sealed record RequestError(int StatusCode, string Message, LockPlacehol
     /// <summary>Creates the error for an exception, or returns null if the request didn't cause the exception.</summary>
     public static RequestError? FromException(Exception failure) => failure switch
     {
-        LockTemplateValueException value => new(StatusCodes.Status400BadRequest, value.Message, value.Placeholder),
+        LockTemplateValueException value => new(StatusCodes.Status400BadRequest, MessageValueErrors.GetClientMessage(value), value.Placeholder),
         InvalidRequestException invalid => new(invalid.StatusCode, invalid.Message),
         BadHttpRequestException unreadable => new(unreadable.StatusCode, "The body cannot be read."),
         _ => null,

@@ -200,7 +200,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
 
         var exception = await Should.ThrowAsync<LockTemplateValueException>(app.Sender.Send(new Register("a\0b")));
 
-        exception.Message.ShouldBe("The value of {UserName|trim|lower} contains a control character.");
+        exception.Message.ShouldBe($"The value of {{UserName|trim|lower}} in request {typeof(Register).FullName} contains a control character.");
     }
 
     [Locked("order:{Id}")]

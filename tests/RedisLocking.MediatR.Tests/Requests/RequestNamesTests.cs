@@ -54,8 +54,14 @@ public sealed class RequestNamesTests
 
     [Theory]
     [MemberData(nameof(RequestsWithMissingValue), DisableDiscoveryEnumeration = true)]
-    public void Missing_value_on_a_property_path_throws_with_the_placeholder(Register request, string placeholder) =>
-        Should.Throw<LockTemplateValueException>(() => GetNames(request)).Message.ShouldBe($"The value of {placeholder} is missing or empty.");
+    public void Missing_value_on_a_property_path_throws_with_the_placeholder(Register request, string placeholder)
+    {
+        var failure = Should.Throw<LockTemplateValueException>(() => GetNames(request));
+
+        failure.Message.ShouldStartWith($"The value of {placeholder} in request {typeof(Register).FullName} is missing or empty. ");
+        failure.Message.ShouldContain("'|default:none'");
+        failure.Message.ShouldContain("OptionalValues");
+    }
 
     [Fact]
     public void Nullable_property_without_a_value_throws()
