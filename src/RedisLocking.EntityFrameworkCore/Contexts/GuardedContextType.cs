@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.EntityFrameworkCore.Configuration;
 
@@ -15,6 +16,14 @@ internal sealed class GuardedContextType
         IsScoped = true;
         HasScopedOptions = services.FindDescriptor(optionsType)?.Lifetime == ServiceLifetime.Scoped;
         IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, optionsType);
+    }
+
+    /// <summary>Initializes the description of a context that already exists, so that resolving it has no effect.</summary>
+    public GuardedContextType(DbContext context)
+    {
+        Type = context.GetType();
+        IsScoped = true;
+        IsIndependentOfScope = true;
     }
 
     public Type Type { get; }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Core.Locks;
@@ -8,13 +7,14 @@ using RedisLocking.EntityFrameworkCore.Leases;
 
 namespace RedisLocking;
 
-/// <summary>Provides extension methods that fence EF Core work with the lease of a job, a leadership, or a lock that you acquire in code.</summary>
+/// <summary>Provides extension methods that fence EF Core work with a lease that the caller already has.</summary>
 public static class LeaseFenceExtensions
 {
     /// <summary>
     /// Runs work in which contexts with <c>AddFence</c> behave as under <c>[Locked]</c>: the database rejects their writes after a newer holder of the lock
     /// has recorded its fencing token. This method doesn't begin a transaction or release the lease.
     /// </summary>
+    /// <remarks>To acquire a lock by name, call <c>RunLockedAsync</c> on the context instead, which holds the lock until the commit.</remarks>
     /// <param name="lease">The lease of a mutex, a write lock, a job, a leadership, or multiple locks. Read locks and permits aren't fenced.</param>
     /// <param name="work">Loads, changes and commits the data. Each commit is checked separately.</param>
     /// <param name="scope">
@@ -51,18 +51,9 @@ public static class LeaseFenceExtensions
         // A lease is attributed to the first request that looks it up. If an enclosing request has this lease, that request must be the one.
         _ = HeldLock.FromCurrentFlow();
 
-        var request = new RunningLease(GetRequestName(work), lease, scope, FindProviderLogger(lease));
+        var request = new RunningLease(CallerName.Create(nameof(RunWithFenceAsync), work), lease, scope, FindProviderLogger(lease));
         UnfencedWorkDetector.OnStarting(request);
         return request;
-    }
-
-    // Warnings are remembered for each request name, so the name must identify the code instead of the lock, of which there can be any number.
-    private static string GetRequestName(Delegate work)
-    {
-        var type = work.Method.DeclaringType;
-        while (type is { IsNested: true } && type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false))
-            type = type.DeclaringType;
-        return $"{nameof(RunWithFenceAsync)} in {type}";
     }
 
     private static ILogger? FindProviderLogger(ILockLease lease) =>

@@ -49,7 +49,7 @@ internal sealed class BatchRunner(TestDatabase database)
         }
     }
 
-    /// <summary>Returns the number of updated rows, which is zero if a previous message has deferred the release of the lock.</summary>
+    /// <summary>Returns the number of updated rows, which is zero if a previous item has deferred the release of the lock.</summary>
     private async Task<int> UpdateAsCompetitorAsync(TestLocks locks, BatchItem item)
     {
         LockName name = $"product:{item.ProductId}";

@@ -80,13 +80,24 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
             await PauseBeforeAsync("lock");
             HasRequestedLock = true;
-            await SendAsync(CreateMessage(), HandleAsync);
+            await LockAndHandleAsync();
             if (purchase.Write == WriteStyle.SaveAfterHandler)
             {
                 await PauseBeforeAsync("save");
                 await Db.SaveChangesAsync();
             }
         });
+    }
+
+    private Task LockAndHandleAsync()
+    {
+        if (purchase.Lock == LockStyle.Message)
+            return SendAsync(CreateMessage(), HandleAsync);
+        if (CreateMessage() is not BuyCart cart)
+            return Db.RunLockedAsync(LockName, TimeSpan.Zero, _ => HandleAsync());
+
+        var names = cart.Lines.Select(line => RedisLocking.LockName.Format($"product:{line.ProductId}"));
+        return Db.RunLockedAsync(names, TimeSpan.Zero, _ => HandleAsync());
     }
 
     // The other product of a cart has the ID of the order, so the two buyers share only one lock.
@@ -127,7 +138,12 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
         _isInFencedHandler = purchase.Nesting == NestingStyle.Fenced;
         try
         {
-            await SendAsync(_isInFencedHandler ? new PlaceFencedOrder(orderId) : new PlaceOrder(orderId), work);
+            if (_isInFencedHandler)
+                await SendAsync(new PlaceFencedOrder(orderId), work);
+            else if (purchase.NestedLock == LockStyle.Message)
+                await SendAsync(new PlaceOrder(orderId), work);
+            else
+                await Db.RunLockedAsync($"order:{orderId}", TimeSpan.Zero, _ => work());
         }
         finally
         {

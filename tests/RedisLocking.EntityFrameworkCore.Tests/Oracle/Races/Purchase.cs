@@ -51,6 +51,13 @@ internal enum CartStyle
     LastLine,
 }
 
+/// <summary>How a request acquires a lock.</summary>
+internal enum LockStyle
+{
+    Message,
+    RunLocked,
+}
+
 /// <summary>How a request ends its transaction.</summary>
 internal enum TransactionOutcome
 {
@@ -78,6 +85,11 @@ internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
     public bool ReadsFirst { get; init; }
 
     public NestingStyle Nesting { get; init; }
+
+    public LockStyle Lock { get; init; }
+
+    /// <summary>Gets how the lock of <see cref="NestingStyle.Locked"/> is acquired.</summary>
+    public LockStyle NestedLock { get; init; }
 
     public CartStyle Cart { get; init; }
 

@@ -28,7 +28,9 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
         var schedule = random.Next();
         var fenceRowExists = random.Next(2) == 0;
         var detectsLoss = random.Next(2) == 0;
-        return new Race(WithCart(first, random), WithCart(second, random), leaseExpires, recordsOnAcquire, schedule)
+        first = WithCart(first, random);
+        second = WithCart(second, random);
+        return new Race(WithLockStyles(first, random), WithLockStyles(second, random), leaseExpires, recordsOnAcquire, schedule)
         {
             FenceRowExists = fenceRowExists,
             DetectsLoss = detectsLoss,
@@ -46,6 +48,12 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
         0 => purchase with { Cart = CartStyle.FirstLine },
         1 or 2 => purchase with { Cart = CartStyle.LastLine },
         _ => purchase,
+    };
+
+    private static Purchase WithLockStyles(Purchase purchase, PCG random) => purchase with
+    {
+        Lock = random.Next(2) == 0 ? LockStyle.Message : LockStyle.RunLocked,
+        NestedLock = random.Next(2) == 0 ? LockStyle.Message : LockStyle.RunLocked,
     };
 
     private static Purchase GeneratePurchase(Provider provider, PCG random)
