@@ -7,8 +7,10 @@ namespace RedisLocking.Core.Locks;
 /// <param name="onReturn">For a transaction's lease, a delegate that is called once to return the lease to the transaction; otherwise, null.</param>
 internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = null) : ILockLease
 {
-    private readonly bool _isBorrowedFromTransaction = onReturn is not null;
     private Func<ValueTask>? _onReturn = onReturn;
+
+    /// <summary>Gets a value indicating whether a transaction owns the lease, as opposed to the surrounding async flow.</summary>
+    public bool IsBorrowedFromTransaction { get; } = onReturn is not null;
 
     public LockName Name => owned.Name;
 
@@ -23,7 +25,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     /// is also canceled when that flow releases it, which can happen while the nested call is still running. A transaction holds its lease until the nested
     /// call returns it.
     /// </summary>
-    public CancellationToken Lost => !_isBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
+    public CancellationToken Lost => !IsBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 
     /// <summary>Gets the shared lease as the only part, so that <c>Flatten</c> finds the provider's lease.</summary>
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];

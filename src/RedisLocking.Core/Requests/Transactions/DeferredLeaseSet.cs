@@ -1,3 +1,4 @@
+using System.Transactions;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Core.Locks.MultiLocks;
@@ -13,6 +14,9 @@ internal sealed partial class DeferredLeaseSet
 {
     private readonly Lock _gate = new();
     private readonly List<DeferredLease> _entries = [];
+
+    /// <summary>Gets the transaction of the <see cref="TransactionScope"/> that the collection belongs to, or null if it belongs to something else.</summary>
+    public Transaction? AmbientTransaction { get; init; }
 
     /// <summary>Gets a value indicating whether the collection has a lease that no request is using.</summary>
     public bool HasFreeLease => HasEntry(static entry => entry.IsFree);
