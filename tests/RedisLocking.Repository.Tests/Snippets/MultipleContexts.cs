@@ -44,10 +44,16 @@ internal static class MultipleContexts
         #endregion
     }
 
-    public static async Task RunWithFenceAsync(ILockProvider locks, DbContext contracts, int id)
+    public static async Task RunLockedAsync(DbContext contracts, int id)
+    {
+        #region ef-run-locked
+        await contracts.RunLockedAsync(LockName.Format($"contract:{id}"), TimeSpan.FromSeconds(5), _ => SignContractAsync(contracts, id));
+        #endregion
+    }
+
+    public static async Task RunWithFenceAsync(ILockLease lease, DbContext contracts, int id)
     {
         #region ef-run-with-fence
-        await using var lease = await locks.Mutex(LockName.Format($"contract:{id}")).AcquireAsync(TimeSpan.FromSeconds(5));
         await lease.RunWithFenceAsync(() => SignContractAsync(contracts, id));
         #endregion
     }

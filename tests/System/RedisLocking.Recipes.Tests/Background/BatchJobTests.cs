@@ -83,7 +83,7 @@ public sealed class BatchJobTests(RedisServerFixture redis) : RecipeTest(redis)
     }
 
     #region job-batch
-    public sealed class MonthlyFees(ShopDb jobDb, ILockProvider locks, IServiceScopeFactory scopes) : ICronJob
+    public sealed class MonthlyFees(ShopDb jobDb, IServiceScopeFactory scopes) : ICronJob
     {
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
@@ -110,17 +110,16 @@ public sealed class BatchJobTests(RedisServerFixture redis) : RecipeTest(redis)
         {
             await using var scope = scopes.CreateAsyncScope();
             var db = scope.ServiceProvider.GetRequiredService<ShopDb>();
-            await using var lease = await locks.Mutex(LockName.Format($"account:{id}")).AcquireAsync(TimeSpan.FromSeconds(30), ct);
-            await lease.RunWithFenceAsync(async () =>
+            await db.RunLockedAsync(LockName.Format($"account:{id}"), TimeSpan.FromSeconds(30), async stop =>
             {
-                var account = await db.Accounts.SingleOrDefaultAsync(a => a.Id == id && a.LastFee < month, ct);
+                var account = await db.Accounts.SingleOrDefaultAsync(a => a.Id == id && a.LastFee < month, stop);
                 if (account is null)
                     return;   // It was charged or deleted after the IDs were selected.
 
                 account.Balance -= 1;
                 account.LastFee = month;
-                await db.SaveChangesAsync(ct);
-            });
+                await db.SaveChangesAsync(stop);
+            }, ct);
         }
     }
     #endregion

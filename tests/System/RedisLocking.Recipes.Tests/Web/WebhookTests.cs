@@ -87,14 +87,13 @@ public sealed class WebhookTests(RedisServerFixture redis) : RecipeTest(redis)
     private static void MapWebhook(WebApplication app)
     {
         #region idempotency-webhook
-        app.MapPost("/webhook", async (HttpRequest request, ILockProvider locks, ShopDb db) =>
+        app.MapPost("/webhook", async (HttpRequest request, ShopDb db) =>
         {
             var webhook = await VerifyAndParseAsync(request);   // Null if the signature is invalid.
             if (webhook is null)
                 return Results.BadRequest();
 
-            await using var lease = await locks.Mutex(LockName.Format($"account:{webhook.AccountId}")).AcquireAsync(TimeSpan.FromSeconds(5));
-            await lease.RunWithFenceAsync(() => ApplyAsync(webhook, db));
+            await db.RunLockedAsync(LockName.Format($"account:{webhook.AccountId}"), TimeSpan.FromSeconds(5), _ => ApplyAsync(webhook, db));
             return Results.Ok();
         });
         #endregion
