@@ -146,6 +146,23 @@ public abstract class RunLockedContract(Databases databases, Provider provider) 
     }
 
     [Fact]
+    public async Task Commit_after_the_release_of_a_plain_lease_is_rejected_with_the_advice_to_call_RunLockedAsync()
+    {
+        Start();
+        var lease = await Scope.GetRequiredService<ILockProvider>().Mutex(Name).AcquireAsync(TimeSpan.Zero);
+        await lease.RunWithFenceAsync(() => ChangeAsync(Db));
+        await lease.DisposeAsync();
+        var other = NewContext();
+        await other.RunLockedAsync(Name, TimeSpan.Zero, _ => BuyAsync(other));
+
+        var rejection = await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+
+        rejection.Message.ShouldContain("the lock was released before the write was committed");
+        rejection.Message.ShouldContain("call RunLockedAsync");
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
     public async Task Query_in_the_callback_reloads_an_entity_from_before_the_lock()
     {
         Start();
