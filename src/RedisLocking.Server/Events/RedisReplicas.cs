@@ -47,7 +47,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public Action<LockEvent>? OnReceived { get; set; }
 
-    // The name includes the Redis client's channel prefix, because instances of version 0.13.0 use that channel.
+    // The name includes the Redis client's channel prefix, because instances of version 0.14.0 use that channel.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);

@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Events;
 /// Creates and reads the 16-byte ID at the start of each message between service instances. The ID identifies the sender and its logical Redis database.
 /// </summary>
 /// <remarks>
-/// The ID is marked as a version 8 (custom layout) <see cref="Guid"/>, because an instance of version 0.13.0 reads the database only from such an ID.
+/// The ID is marked as a version 8 (custom layout) <see cref="Guid"/>, because an instance of version 0.14.0 reads the database only from such an ID.
 /// </remarks>
 internal static class ReplicaId
 {

@@ -18,18 +18,16 @@ internal sealed record ScanCursor(SlotSet Pending, ServerState? Server = null, s
     /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
-    private const string PositionOnlyPrefix = ServerState.OnlyNode + ".";
-
     public static ScanCursor First { get; } = new(SlotSet.All);
 
     /// <summary>Gets a slot that identifies the server to scan next.</summary>
     public int NextSlot => (Server?.Slots ?? Pending).Median;
 
-    /// <summary>Parses a cursor that this version or version 0.13.0 returned.</summary>
+    /// <summary>Parses the result of <see cref="ToString"/>.</summary>
     /// <exception cref="ArgumentException">The string isn't a cursor from a previous page.</exception>
     public static ScanCursor Parse(string cursor)
     {
-        var parsed = TryParseCurrent(cursor) ?? TryParsePositionOnly(cursor);
+        var parsed = TryParse(cursor);
         if (parsed is null)
         {
             throw new ArgumentException(
@@ -76,7 +74,7 @@ internal sealed record ScanCursor(SlotSet Pending, ServerState? Server = null, s
         : string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}");
 
     /// <summary>Parses the result of <see cref="ToString"/>. Returns null for any other string.</summary>
-    private static ScanCursor? TryParseCurrent(string cursor)
+    private static ScanCursor? TryParse(string cursor)
     {
         if (cursor.Split('~') is not [var restartsText, var pendingText, .. var serverFields])
             return null;
@@ -94,23 +92,6 @@ internal sealed record ScanCursor(SlotSet Pending, ServerState? Server = null, s
 
         var server = new ServerState(node, slots, new ServerRun(runSource, runId));
         return new ScanCursor(pending, server, position, restarts);
-    }
-
-    /// <summary>
-    /// Parses a cursor such as <c>-.1792</c>, which a 0.13.0 process returns for a server without hash slots. During a rolling upgrade, a load
-    /// balancer can send the request for the next page to this process.
-    /// </summary>
-    private static ScanCursor? TryParsePositionOnly(string cursor)
-    {
-        if (!cursor.StartsWith(PositionOnlyPrefix, StringComparison.Ordinal))
-            return null;
-
-        var position = cursor[PositionOnlyPrefix.Length..];
-        if (!IsPosition(position))
-            return null;
-
-        var server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown);
-        return First with { Server = server, Position = position };
     }
 
     private static bool IsPosition(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _);

@@ -84,9 +84,6 @@ internal readonly record struct ServerRun(string Source, string Id)
 {
     public const string RunIdSource = "run";
 
-    /// <summary>Gets a value without a source, which <see cref="MayBeSameAs"/> matches with any process.</summary>
-    public static ServerRun Unknown { get; } = new("", "");
-
     /// <summary>
     /// Determines whether both values might identify the same process. IDs from different sources can't be compared, so they're assumed to match.
     /// </summary>

@@ -31,7 +31,7 @@ local function keep_place(obstacle, i, lock, queue, id, heard)
     return 0
   end
 
-  -- Outside a Cluster, older releases would take the quarter of an unheard place for that of a dead process.
+  -- An unheard place can't receive an alert, except in a Cluster, where its process might be subscribed on another node.
   local wants_alert = not is_head and alerts and (heard or string.find(KEYS[1], '{', 1, true))
   local new_score = math.floor(score) + (heard and 0.5 or 0) + (wants_alert and WANTS_ALERT or 0)
   if new_score ~= score then

@@ -104,24 +104,6 @@ public sealed class CompleteListTests
     }
 
     [Fact]
-    public async Task Listing_resumes_from_the_cursor_of_version_0_13()
-    {
-        await using var server = await RedisServer.StartAsync();
-        using var locks = Open(server.ConnectionString);
-        var names = await HoldAsync(locks, 200);
-
-        // Scan the first page as version 0.13.0 does. Its cursor is "-." followed by the cursor of SCAN.
-        var scan = await server.CliAsync("SCAN", "0", "MATCH", "locks:{*}", "COUNT", "50");
-        var scanCursor = scan.Items[0].Text;
-        var scannedNames = scan.Items[1].Texts.Select(key => key!["locks:{".Length..^1]);
-
-        var rest = await ListAsync(locks, $"-.{scanCursor}");
-
-        rest.Count.ShouldBeLessThan(200);
-        rest.Union(scannedNames).ShouldBe(names, ignoreOrder: true);
-    }
-
-    [Fact]
     public async Task Listing_fails_when_the_user_is_not_allowed_to_see_the_Cluster_nodes()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));

@@ -66,7 +66,7 @@ export function openContention(route, { prefixes, refresh }) {
   function rowOf(lock) {
     const row = rows.get(lock.name) ?? makeRow(table, [[link(lock.name)], [], [], [], [], [], []]);
     rows.set(lock.name, row);
-    const counts = [lock.grants, lock.refusals, lock.cancellations ?? 0]; // An instance of version 0.13.0 doesn't count cancellations.
+    const counts = [lock.grants, lock.refusals, lock.cancellations];
     const hasCompletedWait = counts.some(count => count > 0);
     const percentiles = [lock.p50, lock.p99].map(seconds => (hasCompletedWait ? percentile(seconds) : none));
     const values = [number(lock.waiters), ...percentiles, ...counts.map(number)];
