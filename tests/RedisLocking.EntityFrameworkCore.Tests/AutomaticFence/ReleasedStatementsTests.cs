@@ -1,8 +1,8 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 /// <summary>
-/// Verifies that a process of version 0.5.0 or 0.6.0 and a current process fence each other through one row. The statements are copied from those
-/// versions. They differ only in the update that 0.6.0 sends before the check of a commit, except on SQLite.
+/// Verifies that a process of version 0.14.0 and a current process fence each other through one row. The statements are copied from that
+/// version. Except on SQLite, it sends the update before the check if the commit writes.
 /// </summary>
 /// <remarks>In these tests, <i>released</i> refers to a published version, and not to the release of a lock.</remarks>
 public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string recordSql, string checkSql, string updateSql = "")

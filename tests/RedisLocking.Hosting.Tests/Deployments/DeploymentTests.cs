@@ -2,7 +2,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Hosting.Tests.Deployments;
 
-/// <summary>Repeatedly deploys three hosts with changed schedules, canaries, kills, outages and rollbacks, including to version 0.3.0.</summary>
+/// <summary>Repeatedly deploys three hosts with changed schedules, canaries, kills, outages and rollbacks.</summary>
 [Tier.System, CpuIntensive]
 public sealed class DeploymentTests
 {
@@ -44,7 +44,7 @@ public sealed class DeploymentTests
         }
 
         // Restart all hosts once more, so that any interrupted occurrence completes before the check.
-        await fleet.RecreateAsync(current with { IsOld = false }, minutesDown: 0);
+        await fleet.RecreateAsync(current, minutesDown: 0);
 
         fleet.Ledger.FindFaults().ShouldBeEmpty();
         fleet.Interruptions.ShouldBeGreaterThan(0);

@@ -75,7 +75,7 @@ internal sealed class Fleet : IAsyncDisposable
     {
         for (var minute = 0; minute < minutes; minute++)
         {
-            // This outcome applies to the first run of this minute on a host with the current version. A run on an old host always completes.
+            // This outcome applies to the first run of this minute.
             _nextOutcome = (int)ChooseRandomOutcome();
             Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, RunningReleases);
             _time.Advance(HalfMinute);
@@ -101,13 +101,10 @@ internal sealed class Fleet : IAsyncDisposable
 
     private async Task StartAsync(int slot, Release release)
     {
-        Ledger.OnStart(_time.GetUtcNow(), release, RunningReleases);
+        Ledger.OnStart(_time.GetUtcNow(), release);
         var host = new Host(release, new SleepDetectingClock(_time));
         _hosts[slot] = host;
-        if (release.IsOld)
-            host.Old = new OldScheduler(_locks, Name, CronSchedule.Parse(release.Cron, "UTC"), _rule, _time);
-        else
-            host.Server = await CronServer.StartAsync(_locks, host.Time, release.Cron, Work, options => options.MissedRuns = _rule);
+        host.Server = await CronServer.StartAsync(_locks, host.Time, release.Cron, Work, options => options.MissedRuns = _rule);
         await SettleAsync();
 
         Task Work(JobRun run, CancellationToken cancellationToken) => WorkAsync(host, run, cancellationToken);
@@ -133,9 +130,6 @@ internal sealed class Fleet : IAsyncDisposable
     /// <summary>Waits until each host is sleeping or has stopped.</summary>
     private async Task SettleAsync()
     {
-        foreach (var host in _hosts.OfType<Host>().Where(host => host.Release.IsOld))
-            await host.Old!.RunDueAsync(run => Ledger.RecordRun(run.Occurrence, host.Release, isComplete: true)).WithTestTimeout();
-
         for (var slot = 0; slot < _hosts.Length; slot++)
         {
             if (_hosts[slot] is not { Server: not null } host)
@@ -168,8 +162,6 @@ internal sealed class Fleet : IAsyncDisposable
 
         /// <summary>Gets or sets the shutdown that interrupts a run, whose timeout has already elapsed.</summary>
         public Task Stopping { get; set; } = Task.CompletedTask;
-
-        public OldScheduler? Old { get; set; }
 
         public TaskCompletionSource Exiting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -3,12 +3,11 @@ namespace RedisLocking.Hosting.Tests.Deployments;
 /// <summary>Represents a version of the application, whose job is due when the minute modulo the divisor equals the remainder.</summary>
 /// <param name="Divisor">The minutes between two occurrences.</param>
 /// <param name="Remainder">The first minute.</param>
-/// <param name="IsOld">Whether it uses version 0.3.0 of the library.</param>
-internal sealed record Release(int Divisor, int Remainder, bool IsOld)
+internal sealed record Release(int Divisor, int Remainder)
 {
     public string Cron => $"{Remainder}-59/{Divisor} * * * *";
 
-    public static Release CreateRandom(Random random) => new(Divisor: random.Next(3, 7), Remainder: random.Next(2), IsOld: random.Next(5) == 0);
+    public static Release CreateRandom(Random random) => new(Divisor: random.Next(3, 7), Remainder: random.Next(2));
 
     public bool IsDueAt(DateTimeOffset time) => time.Minute % Divisor == Remainder;
 }

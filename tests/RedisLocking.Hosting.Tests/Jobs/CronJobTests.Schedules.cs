@@ -43,17 +43,25 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("1,20 * * * *", 61, "00:20 #1")]
     [InlineData("2,20 * * * *", 62, null)]
-    public async Task Occurrence_missed_by_an_old_host_runs_only_if_its_last_run_matches_the_schedule(string cron, int nextDueMinute, string? expectedRun)
+    public async Task Missed_occurrence_of_a_version_1_record_runs_only_if_its_last_run_matches_the_schedule(
+        string cron, int nextDueMinute, string? expectedRun)
     {
-        var old = new OldScheduler(_locks, "report", CronSchedule.Parse("1,20 * * * *", "UTC"), MissedRuns.RunLatest, _time);
+        // Version 1 of the record has no scheduler.
+        var records = JobRecords.From(_locks);
+        await records.RegisterAsync("report", CancellationToken.None);
         _time.Advance(Minute);
-        await old.RunDueAsync(oldRun => Record(oldRun));
+        await using (var lease = await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero))
+        {
+            await records.BeginAsync(JobLease.From(lease), Midnight + Minute, maxAttempts: 1, scheduler: null, CancellationToken.None);
+            await records.CompleteAsync(JobLease.From(lease), Midnight + Minute, CancellationToken.None);
+        }
+
         _time.Advance(29 * Minute);
 
         await using var deployed = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
         await WaitUntilNextDueAsync(nextDueMinute, deployed);
-        _runs.ShouldBe(expectedRun is null ? ["00:01 #1"] : ["00:01 #1", expectedRun]);
+        _runs.SingleOrDefault().ShouldBe(expectedRun);
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class ScheduleOracleTests
         zonesWithTransitions.Count.ShouldBeGreaterThan(20, "the machine needs the package tzdata");
     }
 
-    /// <summary>Version 0.3.0 passes the time zone to Cronos, and must select the same occurrences as newer processes.</summary>
+    /// <summary>Cronos can also apply the time zone itself, which gives an independent result to compare with.</summary>
     [Theory]
     [Tier.System, CpuIntensive]
     [InlineData("Europe/Berlin")]

@@ -26,7 +26,7 @@ public sealed class FastPathTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Fast_paths_mixed_with_those_of_0_7_0_produce_the_replies_and_keys_of_the_general_scripts(int seed)
+    public async Task Fast_paths_produce_the_replies_and_keys_of_the_general_scripts(int seed)
     {
         await using var connection = await redis.Server.ConnectAsync();
         var history = new ScriptHistory(seed);
@@ -36,10 +36,8 @@ public sealed class FastPathTests(RedisServerFixture redis)
         {
             var call = history.Next();
             var general = call.Script == "command" ? RunCommand : RedisScript.Load($"Permits/{call.Script}.lua").Text;
-            var isOlderProcess = step % 5 == 0;
             var withFastPath = call.Script switch
             {
-                "acquire" or "release" when isOlderProcess => ReadFile($"0.7.0/{call.Script}-single.lua") + general,
                 "acquire" => PermitScripts.Default.Acquire.Text,
                 "release" => PermitScripts.Default.Release.Text,
                 _ => general,
