@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 
@@ -11,7 +12,7 @@ internal static class Shapes
     [
         typeof(Settable<>), typeof(Positional<>), typeof(PrivateSetter<>), typeof(InheritedSetter<>), typeof(StructWithPrivateSetter<>), typeof(WithTuple<>),
         typeof(GetOnlyList<>), typeof(PresetList<>), typeof(GetOnlySet<>), typeof(GetOnlyDictionary<>), typeof(RecordWithList<>), typeof(ListOverField<>),
-        typeof(IncludedField<>), typeof(WithDerivedMembers<>), typeof(WithArray<>),
+        typeof(IncludedField<>), typeof(WithDerivedMembers<>), typeof(WithArray<>), typeof(ProtobufMessage<>),
     ];
 
     private static readonly Type[] Unrestorable =
@@ -162,6 +163,22 @@ internal static class Shapes
         public static ListOverField<T> Of(T content) => new() { Items = { content } };
 
         public IEnumerable<object?> GetContent() => _items.Cast<object?>();
+    }
+
+    /// <summary>Has a repeated field and a map, in the form that the Protocol Buffers compiler generates.</summary>
+    [SuppressMessage("Style", "IDE1006", Justification = "The generated field names end with an underscore.")]
+    internal sealed class ProtobufMessage<T> : IShape
+    {
+        private readonly List<T> lineItems_ = [];
+        private readonly Dictionary<string, int> counts_ = [];
+
+        public List<T> LineItems => lineItems_;
+
+        public Dictionary<string, int> Counts => counts_;
+
+        public static ProtobufMessage<T> Of(T content) => new() { LineItems = { content }, Counts = { ["lamp"] = 2 } };
+
+        public IEnumerable<object?> GetContent() => [.. lineItems_, .. counts_];
     }
 
     internal sealed class IncludedField<T> : IShape

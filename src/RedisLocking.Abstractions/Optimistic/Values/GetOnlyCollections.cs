@@ -31,10 +31,11 @@ internal static class GetOnlyCollections
     }
 
     // The getter of a computed property can't be called before the other members are restored.
+    // A backing field can be named _items or, in the code that the Protocol Buffers compiler generates, items_.
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmingJustification)]
     private static bool HasBackingField(PropertyInfo property) => property.DeclaringType!
         .GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
-        .Any(field => field.Name == $"<{property.Name}>k__BackingField" || field.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase));
+        .Any(field => field.Name == $"<{property.Name}>k__BackingField" || field.Name.Trim('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase));
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmingJustification)]
     private static void ReplaceItems(IEnumerable collection, IEnumerable items)
