@@ -160,6 +160,14 @@ internal sealed class CronSchedule
         }
         catch (Exception error) when (error is CronFormatException or MissingSeedException)
         {
+            if (SpecialDayLists.Split(fields) is { } parts)
+            {
+                throw new FormatException(
+                    $"The cron expression '{text}' is invalid, because L, W and # cannot be part of a list. "
+                    + $"Register the job under a separate name for each of these expressions: '{string.Join("' and '", parts)}'.",
+                    error);
+            }
+
             var reason = error is MissingSeedException
                 ? "H is not supported"
                 : error.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');

@@ -11,7 +11,8 @@ internal static class ForeignExpressions
     /// <exception cref="FormatException">The expression is in one of these formats. The message contains its equivalent.</exception>
     public static void ThrowIfMisread(string[] fields)
     {
-        // Both formats require '?' in either the day or the weekday field. The position of that character identifies the format.
+        // The position of '?' in the day or the weekday field identifies the format. Quartz 4 doesn't require that character, and its
+        // expressions can't be recognized without it.
         if (fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _])
             throw CreateEventBridgeError(fields);
 
