@@ -2,6 +2,7 @@
 {{- define "redis-locking.check" -}}
 {{- $wrong := concat
       (include "redis-locking.check.store" . | fromJsonArray)
+      (include "redis-locking.check.durations" . | fromJsonArray)
       (include "redis-locking.check.redis" . | fromJsonArray)
       (include "redis-locking.check.externalRedis" . | fromJsonArray)
       (include "redis-locking.check.apiKeys" . | fromJsonArray)
@@ -35,6 +36,31 @@
 {{- end -}}
 {{- if and (ne .Values.store "embedded") (.Values.redis.replication).enabled -}}
 {{- $wrong = append $wrong (printf "redis.replication.enabled=true applies to the embedded Redis, which store=%s does not use. Set store=embedded." .Values.store) -}}
+{{- end -}}
+{{- toJson $wrong -}}
+{{- end -}}
+
+{{/* The service fails to start with a duration outside of these ranges. Its default TTL is 30s. */}}
+{{- define "redis-locking.check.durations" -}}
+{{- $wrong := list -}}
+{{- $milliseconds := dict -}}
+{{- $durations := merge (pick .Values.locks "operationDeadline" "restartHoldOff") (dict "ttl" (.Values.locks.ttl | default "30s")) -}}
+{{- range $name, $limits := dict "ttl" (list "100ms" "24h") "operationDeadline" (list "10ms" "1m") "restartHoldOff" (list "1s" "24h") -}}
+{{- with get $durations $name -}}
+{{- $value := include "redis-locking.milliseconds" . | float64 -}}
+{{- $min := include "redis-locking.milliseconds" (first $limits) | float64 -}}
+{{- $max := include "redis-locking.milliseconds" (last $limits) | float64 -}}
+{{- if or (lt $value $min) (gt $value $max) -}}
+{{- $wrong = append $wrong (printf "locks.%s is %s. Set it to a duration from %s to %s." $name . (first $limits) (last $limits)) -}}
+{{- else -}}
+{{- $_ := set $milliseconds $name $value -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if and $milliseconds.ttl $milliseconds.restartHoldOff -}}
+{{- if gt $milliseconds.ttl $milliseconds.restartHoldOff -}}
+{{- $wrong = append $wrong (printf "locks.ttl is %s, which is longer than locks.restartHoldOff. Set locks.restartHoldOff to the longest TTL in use." $durations.ttl) -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $wrong -}}
 {{- end -}}

@@ -7,3 +7,15 @@
 {{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
 {{- mulf (trimSuffix $unit (toString .)) (get $units $unit | default 1) | int64 -}}
 {{- end -}}
+
+{{/* The milliseconds of a duration that the schema accepts, such as 1m30s, 1.5h, 00:00:30 or 1.00:00:00. */}}
+{{- define "redis-locking.milliseconds" -}}
+{{- $units := dict "h" 3600000 "m" 60000 "min" 60000 "s" 1000 "sec" 1000 "ms" 1 -}}
+{{- $withUnits := regexReplaceAll "^([0-9]+):([0-9]+):(.+)$" (replace "1.00:00:00" "24h" .) "${1}h${2}m${3}s" -}}
+{{- $total := 0.0 -}}
+{{- range regexFindAll "[0-9.]+[a-z]+" $withUnits -1 -}}
+{{- $unit := regexFind "[a-z]+$" . -}}
+{{- $total = addf $total (mulf (trimSuffix $unit .) (get $units $unit)) -}}
+{{- end -}}
+{{- $total -}}
+{{- end -}}

@@ -14,6 +14,15 @@ public sealed class InvalidValuesTests(ChartTools tools)
         { "{ store: memory, replicas: 1, autoscaling: { enabled: true } }", "Set autoscaling.enabled=false, or store=embedded." },
         { "extraEnv: [{ name: RedisLocking__KeyPrefix, value: shop }]", "Set locks.keyPrefix instead" },
         { "{ store: memory, replicas: 1, locks: { restartHoldOff: '00:01:00' } }", "require Redis, which store=memory does not use" },
+        { "locks: { ttl: 0s }", "locks.ttl is 0s. Set it to a duration from 100ms to 24h." },
+        { "locks: { ttl: 99ms }", "locks.ttl is 99ms." },
+        { "locks: { ttl: '00:00:00.05' }", "locks.ttl is 00:00:00.05." },
+        { "locks: { ttl: 23h60min1ms }", "locks.ttl is 23h60min1ms." },
+        { "locks: { ttl: 24.5h }", "locks.ttl is 24.5h." },
+        { "locks: { ttl: 2m, restartHoldOff: '00:01:59' }", "locks.ttl is 2m, which is longer than locks.restartHoldOff." },
+        { "locks: { restartHoldOff: 29s }", "locks.ttl is 30s, which is longer than locks.restartHoldOff." },
+        { "locks: { restartHoldOff: 999ms }", "locks.restartHoldOff is 999ms. Set it to a duration from 1s to 24h." },
+        { "locks: { operationDeadline: 61sec }", "locks.operationDeadline is 61sec. Set it to a duration from 10ms to 1m." },
         { "locks: { replicaAcks: 1 }", "the embedded Redis has none, so no lock could be acquired" },
         { "{ redis: { replication: { enabled: true } }, locks: { replicaAcks: 3 } }", "locks.replicaAcks is at most 2" },
         { "redis: { replication: { enabled: true }, persistence: { enabled: false } }", "requires redis.persistence.enabled=true" },
@@ -104,6 +113,12 @@ public sealed class InvalidValuesTests(ChartTools tools)
     [InlineData("redis: { maxMemory: 1gb, resources: { limits: null } }")]
     [InlineData("redis: { maxMemory: 1gb, resources: null }")]
     public async Task Redis_maxMemory_within_the_container_limit_is_accepted(string values) => (await tools.RenderAsync(values)).SchemaErrors.ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("locks: { ttl: 0.1s, operationDeadline: 10ms, restartHoldOff: 1s }")]
+    [InlineData("locks: { ttl: '1.00:00:00', operationDeadline: '0:01:00', restartHoldOff: 23h59m60s }")]
+    [InlineData("locks: { ttl: '08:09:09', restartHoldOff: 29349s }")]
+    public async Task Duration_at_its_limit_is_accepted(string values) => (await tools.RenderAsync(values)).SchemaErrors.ShouldBeEmpty();
 
     [Fact]
     public async Task All_incompatible_values_are_reported_together()
