@@ -1,9 +1,10 @@
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
+using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Leases;
 
-/// <summary>Verifies that a reconnect renews all leases. Their TTL is so long that no regular renewal is due during a test.</summary>
+/// <summary>Verifies that a reconnect or a failover renews all leases. Their TTL is so long that no regular renewal is due during a test.</summary>
 [Tier.System]
 public sealed class ReconnectRenewalTests
 {
@@ -41,5 +42,26 @@ public sealed class ReconnectRenewalTests
         wereHeld.ShouldAllBe(wasHeld => wasHeld);
 
         double CountRenewals() => peer.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed");
+    }
+
+    [Fact]
+    public async Task Holder_detects_the_loss_after_a_failover_without_a_connection_failure()
+    {
+        await using var cluster = await RedisCluster.StartAsync(primaries: 3, withReplicas: true, nodeTimeout: TimeSpan.FromMinutes(1));
+        await using var client = await ConnectionMultiplexer.ConnectAsync($"{cluster.ConnectionString},connectTimeout=60000,asyncTimeout=60000");
+        var failures = 0;
+        client.ConnectionFailed += (_, _) => Interlocked.Increment(ref failures);
+        await using var locks = new RedisLockProvider(client, new RedisLockOptions { Ttl = LongTtl, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.Zero);
+        await locks.UntilProbesCompleteAsync();
+        var primary = await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("import"));
+
+        // Simulate a promoted server that lacks the lock. The client detects the failover when a command is redirected.
+        (await primary.CliAsync("DEL", "locks:{import}")).Number.ShouldBe(1);
+        await cluster.SwitchOverAsync(primary);
+        await client.GetDatabase().StringSetAsync("{import}:redirected", "value");
+
+        await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the lease is lost");
+        failures.ShouldBe(0);
     }
 }
