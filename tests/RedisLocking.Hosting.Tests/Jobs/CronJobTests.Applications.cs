@@ -52,19 +52,16 @@ public sealed partial class CronJobTests
         _runs.ShouldBe(["00:01 #1"]);
     }
 
-    [Theory]
-    [InlineData("Shop")]
-    [InlineData("Billing")]
-    public async Task Startup_fails_while_a_different_job_class_has_the_name_unless_Application_refers_to_its_owner(string application)
+    [Fact]
+    public async Task Startup_fails_while_another_application_has_the_name_unless_Application_refers_to_its_owner()
     {
         await ReserveAsync("Billing");
 
-        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync(application, EachMinute));
+        var error = await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
         error.Message.ShouldContain("(Billing.Cleanup, Billing)");
-        error.Message.ShouldContain("NamePrefix");
-        error.Message.ShouldContain("set JobSchedulerOptions.Application to 'Billing'");
+        error.Message.ShouldMatch("occurrences. If the application was renamed.*set JobSchedulerOptions.Application to 'Billing'.*NamePrefix");
 
-        await using var renamed = await StartAsAsync(application, EachMinute, configureScheduler: options => options.Application = "Billing");
+        await using var renamed = await StartAsAsync("Shop", EachMinute, configureScheduler: options => options.Application = "Billing");
         await AdvanceAsync(1, renamed);
         _runs.ShouldBe(["00:01 #1"]);
     }
@@ -80,21 +77,6 @@ public sealed partial class CronJobTests
         await WaitUntilNextDueAsync(2, production);
         _runs.ShouldBe(["00:01 #1"]);
         production.Log.Count(TwoApplicationsWarning).ShouldBe(1);
-    }
-
-    [Fact]
-    public async Task Reservation_of_a_crashed_application_expires_when_its_job_is_overdue()
-    {
-        // The reserved job is due at 00:01, and is overdue from 00:06.
-        await ReserveAsync("Billing");
-        _time.Advance(5 * Minute);
-        await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
-        _time.Advance(Minute);
-
-        await using var shop = await StartAsAsync("Shop", EachMinute);
-
-        await WaitUntilNextDueAsync(7, shop);
-        (await _locks.Job("report").GetStatusAsync()).Scheduler!.Application.ShouldBe("Shop");
     }
 
     [Fact]
@@ -148,13 +130,6 @@ public sealed partial class CronJobTests
 
         async Task<string> GetStartupErrorAsync(Action<JobSchedulerOptions> configureScheduler) =>
             (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, configureScheduler: configureScheduler))).Message;
-    }
-
-    /// <summary>Writes the record of an application that is hosting another job class under the same name.</summary>
-    private async Task ReserveAsync(string application)
-    {
-        var scheduler = new JobScheduler(application) { Environment = "Production", Schedule = $"{EachMinute} (UTC)", JobType = "Billing.Cleanup, Billing" };
-        await _locks.Job("report", new() { Scheduler = scheduler }).RecordSchedulerAsync(_time.GetUtcNow());
     }
 
     private Task<CronServer> StartAsAsync(

@@ -6,6 +6,9 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 
 public sealed partial class CronJobTests
 {
+    // One timer renews the job's name, and the other is the delay.
+    private const int TimersDuringRetryDelay = 2;
+
     [Fact]
     public async Task Failing_job_is_retried_after_the_delay_and_then_abandoned_until_its_next_occurrence()
     {
@@ -16,7 +19,7 @@ public sealed partial class CronJobTests
         for (var attempt = 1; attempt <= 2; attempt++)
         {
             await Eventually.BecomesTrueAsync(() => server.Log.Count($"in attempt {attempt} of 3") == 1, "the failure is logged");
-            await _time.UntilArmedAsync();
+            await _time.UntilArmedAsync(TimersDuringRetryDelay);
             _locks.Held.ShouldBe(["report"]);
             _runs.Count.ShouldBe(attempt);
             _time.Advance(TimeSpan.FromSeconds(30)); // The default RetryDelay.
@@ -42,7 +45,7 @@ public sealed partial class CronJobTests
         for (var attempt = 1; attempt <= 2; attempt++)
         {
             await Eventually.BecomesTrueAsync(() => server.Log.Count($"in attempt {attempt} of 3") == 1, "the failure is logged");
-            await _time.UntilArmedAsync(2);
+            await _time.UntilArmedAsync(TimersDuringRetryDelay + 1);
             _time.Advance(new CronJobOptions().RetryDelay);
         }
 
@@ -97,7 +100,7 @@ public sealed partial class CronJobTests
         await _time.UntilArmedAsync();
         _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _locks.History.Any(entry => entry.Kind == LockEventKind.Unavailable), "the completion has failed");
-        await _time.UntilArmedAsync();
+        await _time.UntilArmedAsync(TimersDuringRetryDelay);
 
         outage!.Dispose();
         _time.Advance(TimeSpan.FromSeconds(1));
@@ -116,9 +119,9 @@ public sealed partial class CronJobTests
         _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
 
-        // The three timers detect a hang, an ignored cancellation, and the timeout for the work to stop.
+        // The four timers renew the job's name, and detect a hang, an ignored cancellation, and the timeout for the work to stop.
         _locks.Lose("report");
-        await _time.UntilArmedAsync(3);
+        await _time.UntilArmedAsync(4);
         _time.Advance(TimeSpan.FromSeconds(30));
 
         await WaitUntilNextDueAsync(2, server);

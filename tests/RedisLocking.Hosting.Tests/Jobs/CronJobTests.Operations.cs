@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using RedisLocking.Hosting.Tests.Deployments;
 using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
@@ -11,14 +12,15 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Each_retry_of_an_abandoned_occurrence_causes_one_attempt_within_a_minute()
     {
-        await using var server = await CronServer.StartAsync(_locks, _time, "1 0 * * *", FailTwice, options => options.MaxAttempts = 1);
+        var time = new SleepDetectingClock(_time);
+        await using var server = await CronServer.StartAsync(_locks, time, "1 0 * * *", FailTwice, options => options.MaxAttempts = 1);
         await _time.UntilArmedAsync();
         _time.Advance(TimeUntilFirstMinute);
 
         for (var attempts = 1; attempts <= 2; attempts++)
         {
             await Eventually.BecomesTrueAsync(() => server.Log.Count("is abandoned") == attempts, "the occurrence is abandoned");
-            await _time.UntilArmedAsync();
+            await time.Asleep.WithTestTimeout();
             (await _locks.Administration.RetryJobAsync("report", Midnight + Minute, attempts)).ShouldBe(JobRetryOutcome.Accepted);
             _time.Advance(Minute);
         }

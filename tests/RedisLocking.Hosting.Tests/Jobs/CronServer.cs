@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Jobs;
@@ -29,6 +30,7 @@ internal sealed class CronServer : IAsyncDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(locks).AddSingleton(time).AddSingleton(work).AddSingleton<ILoggerFactory>(new RecordedLog(LogLevel.Information));
         builder.Services.AddCronJob<Report>("report", cron, configure);
+        builder.Services.AddHealthChecks();
         build?.Invoke(builder);
         var host = builder.Build();
         try
@@ -61,6 +63,8 @@ internal sealed class CronServer : IAsyncDisposable
         return values;
     }
 
+    public Task<HealthReport> CheckHealthAsync() => _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+
     public void RequestStop() => _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
     /// <summary>Stops the host, and lets a run continue until the shutdown deadline.</summary>
@@ -70,7 +74,7 @@ internal sealed class CronServer : IAsyncDisposable
     public async Task StopAsync()
     {
         await _host.StopAsync(new CancellationToken(canceled: true));
-        var job = _host.Services.GetServices<IHostedService>().OfType<CronJobHost>().Single();
+        var job = _host.Services.GetServices<IHostedService>().OfType<CronJobHost>().First();
         await job.ExecuteTask!.WaitAsync(TestTimeouts.ServerCall).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         job.ExecuteTask.IsCompleted.ShouldBeTrue();
     }

@@ -6,8 +6,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Jobs;
 
 /// <summary>
-/// Tests job records that are shared between applications, and with older processes. Version 0.3.0 writes format 1, 0.4.0 to 0.7.0 write
-/// format 2, and 0.8.0 to 0.13.0 write format 3.
+/// Tests job records that applications share, and that earlier versions have stored. Version 0.3.0 writes format 1, 0.4.0 to 0.7.0 write
+/// format 2, 0.8.0 to 0.13.0 write format 3, and 0.14.0 writes format 4.
 /// </summary>
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
@@ -40,7 +40,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_4()
+    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_5()
     {
         await Server.CliAsync("HMSET", RecordKey, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
@@ -52,28 +52,31 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         (await Server.CliAsync("HMGET", RecordKey, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
-            ["4", "1704160800", "1", "1704160800", "1704000000123"]);
+            ["5", "1704160800", "1", "1704160800", "1704000000123"]);
     }
 
     [Theory]
-    [InlineData("2")]
-    [InlineData("3")]
-    public async Task Record_of_version_2_or_3_continues_after_a_cron_job_has_reserved_its_name(string version)
+    [InlineData("2", null)]
+    [InlineData("3", null)]
+    [InlineData("4", null)]
+    [InlineData("4", "Shop.Report, Shop")]
+    public async Task Record_of_version_2_to_4_continues_after_a_cron_job_has_reserved_its_name(string version, string? jobType)
     {
         const string StoredScheduler = "Shop\nProduction\n0 2 * * * (UTC)";
-        var scheduler = Shop with { Environment = "Production", Schedule = "0 2 * * * (UTC)" };
+        var scheduler = Shop with { Environment = "Production", Schedule = "0 2 * * * (UTC)", JobType = jobType };
+        var storedOwner = jobType is null ? StoredScheduler : $"{StoredScheduler}\n{jobType}";
         await CompleteAsVersion1Async("1704074400");
         await Server.CliAsync(
-            "HMSET", RecordKey, "version", version, "starter", StoredScheduler, "starts", "7", "scheduler", StoredScheduler, "scheduled", "1704000000000");
+            "HMSET", RecordKey, "version", version, "starter", StoredScheduler, "starts", "7", "scheduler", storedOwner, "scheduled", "1704000000000");
         var before = await Job.GetStatusAsync().WithTestTimeout();
         before.Scheduler.ShouldBe(scheduler);
 
-        var reserving = scheduler with { JobType = "Shop.Report, Shop" };
+        var reserving = scheduler with { JobType = "Shop.Report, Shop", ReservedAt = Monday.AddMilliseconds(250) };
         await _locks.Job("report", new() { Scheduler = reserving }).RecordSchedulerAsync(before.ScheduledSince!.Value).AsTask().WithTestTimeout();
 
         var after = await Job.GetStatusAsync().WithTestTimeout();
         after.ShouldBe(before with { Now = after.Now, Scheduler = reserving });
-        (await Server.CliAsync("HMGET", RecordKey, "version", "scheduler")).Texts.ShouldBe(["4", $"{StoredScheduler}\nShop.Report, Shop"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version", "scheduler")).Texts.ShouldBe(["5", $"{StoredScheduler}\nShop.Report, Shop\n1704074400250"]);
         (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
@@ -95,12 +98,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
-        await Server.CliAsync("HMSET", RecordKey, "version", "5", "scheduler", "Shop\n\n\n\nmore");
+        await Server.CliAsync("HMSET", RecordKey, "version", "6", "scheduler", "Shop\n\n\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
-        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["5"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["6"]);
     }
 
     [Fact]
