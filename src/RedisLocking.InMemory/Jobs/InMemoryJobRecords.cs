@@ -83,6 +83,10 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
             var scheduler = record.StartedToken == lease.FencingToken ? record.Status.StartedBy : null;
             var started = occurrence == record.Status.LastStarted ? record : StartAttempt(record, lease, occurrence, attempt: 1, scheduler);
             var status = started.Status with { LastCompleted = started.Status.LastStarted, LastSuccess = started.Status.Now, StartedBy = scheduler };
+            var wasCanceled = occurrence == record.Status.LastStarted && record.CanceledToken == lease.FencingToken;
+            if (wasCanceled)
+                status = status with { Attempts = status.Attempts + 1 };
+
             _records[lease.Name] = new Record(status, lease.FencingToken, lease.FencingToken);
             return true;
         });
@@ -98,7 +102,7 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
 
             // A canceled attempt doesn't count toward the maximum number of attempts.
             if (isRunning)
-                _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 } };
+                _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 }, CanceledToken = lease.FencingToken };
             return isRunning;
         }).ConfigureAwait(false);
     }
@@ -182,6 +186,9 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
     {
         /// <summary>Gets the lease ID of the last attempt, if the occurrence is incomplete.</summary>
         public string? StartedLeaseId { get; init; }
+
+        /// <summary>Gets the fencing token of the last attempt that was canceled, and subtracted from the number of attempts.</summary>
+        public FencingToken? CanceledToken { get; init; }
 
         /// <summary>Gets the limit of the last caller that started an attempt or had none left.</summary>
         public int? MaxAttempts { get; init; }

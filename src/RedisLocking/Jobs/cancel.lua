@@ -1,4 +1,4 @@
--- Takes back an attempt of a job that its caller has stopped.
+-- Takes back an attempt of a job that its caller has stopped. If the work still completes, complete.lua counts the attempt again.
 --
 -- A repeated copy finds a smaller number, and a late one finds another attempt. Both change nothing.
 --
@@ -14,6 +14,6 @@ local job = read_job()
 if is_last(job) and job.started ~= job.completed and job.attempts > 0 and job.attempts == tonumber(ARGV[3]) then
   -- On a full Redis, the canceled attempt would otherwise count as a failure.
   allow_writes()
-  redis.call('HMSET', KEYS[1], 'attempts', job.attempts - 1)
+  redis.call('HMSET', KEYS[1], 'version', job.version, 'attempts', job.attempts - 1, 'canceled', ARGV[2])
 end
 return 0

@@ -28,6 +28,9 @@ if occurrence > job.started and occurrence * 1000 > now + ARGV[4] then
   return { 'ahead', now }
 end
 local attempts = occurrence == job.started and job.attempts or 1
+if occurrence == job.started and is_last(job) and job.canceled == job.token then
+  attempts = attempts + 1
+end
 -- A full Redis allows this write, and then lets the script finish. Finished work would otherwise run again.
 redis.call('PEXPIRE', KEYS[1], ARGV[5])
 write_job(job, ARGV[5], 'started', ARGV[3], 'attempts', attempts, 'holder', ARGV[1], 'token', ARGV[2],

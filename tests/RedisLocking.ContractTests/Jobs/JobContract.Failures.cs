@@ -81,6 +81,29 @@ public abstract partial class JobContract<TFixture>
     }
 
     [Fact]
+    public async Task Canceled_attempt_is_reverted_before_its_work_stops_and_counts_again_if_the_work_completes()
+    {
+        await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Monday, Fail));
+        using var stop = new CancellationTokenSource();
+
+        var outcome = Job.RunOnceAsync(
+            Monday,
+            async (_, _) =>
+            {
+                await stop.CancelAsync();
+                await Eventually.BecomesTrueAsync(async () => await GetAttemptsAsync() == 1, "the second attempt is reverted");
+            },
+            stop.Token);
+
+        (await outcome.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        (await GetAttemptsAsync()).ShouldBe(2);
+        await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout();
+        (await GetAttemptsAsync()).ShouldBe(1);
+
+        async Task<int> GetAttemptsAsync() => (await OtherJob.GetStatusAsync()).Attempts;
+    }
+
+    [Fact]
     public async Task Work_that_finishes_despite_cancellation_is_recorded_as_complete()
     {
         using var stop = new CancellationTokenSource();

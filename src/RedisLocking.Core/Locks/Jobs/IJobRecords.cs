@@ -30,6 +30,9 @@ internal interface IJobRecords
     /// </exception>
     ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken);
 
-    /// <summary>Reverts the attempt of this lease, unless it's complete or another attempt has started.</summary>
+    /// <summary>
+    /// Reverts the attempt of this lease, unless it's complete or another attempt has started. If the lease later completes the occurrence, the
+    /// attempt is counted again.
+    /// </summary>
     ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken);
 }
