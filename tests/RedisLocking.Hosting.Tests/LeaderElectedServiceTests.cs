@@ -102,6 +102,25 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
         await WaitForCandidatesAsync(1);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Cancellation_token_of_a_leader_is_canceled_before_it_resigns_when_its_service_completes(bool throws)
+    {
+        var leaderAtCancellation = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await StartLeaderAsync("server-1", cancellationToken =>
+        {
+            cancellationToken.Register(() => leaderAtCancellation.SetResult(GetLeader()));
+            cancellationToken.Register(() => throw new IOException("A callback of the application has failed."));
+            return throws ? throw new IOException("The heartbeat has failed.") : Task.CompletedTask;
+        });
+
+        (await leaderAtCancellation.Task.WithTestTimeout()).ShouldBe("server-1");
+        await StartLeaderAsync("server-2");
+
+        string? GetLeader() => _locks.Election("billing").GetLeaderAsync().AsTask().GetAwaiter().GetResult()?.Value;
+    }
+
     [Fact]
     public async Task Elected_service_that_completes_runs_again_after_a_delay()
     {

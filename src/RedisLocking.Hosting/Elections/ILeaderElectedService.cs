@@ -16,7 +16,7 @@ public interface ILeaderElectedService
     /// </param>
     /// <param name="cancellationToken">
     /// A cancellation token that is canceled when the leadership is lost or the application stops. Another instance might already be the
-    /// leader, so return promptly.
+    /// leader, so return promptly. The token is also canceled when this method completes, which stops the tasks that it has left running.
     /// </param>
     /// <remarks>
     /// If the method returns or throws before it's canceled, this instance resigns and campaigns again after a delay. Another

@@ -9,7 +9,8 @@ public interface ICronJob
     /// <summary>Runs one occurrence. If the method returns before it's canceled, the occurrence is complete. Otherwise, it's retried.</summary>
     /// <param name="run">The occurrence, and the fencing token to send with writes.</param>
     /// <param name="cancellationToken">
-    /// A cancellation token that is canceled when the lease is lost, or shortly before the host's shutdown timeout elapses.
+    /// A cancellation token that is canceled when the lease is lost, or 5 seconds into a shutdown with the default timeout. It's also
+    /// canceled when this method completes, which stops the tasks that it has left running.
     /// </param>
     Task RunAsync(JobRun run, CancellationToken cancellationToken);
 }
