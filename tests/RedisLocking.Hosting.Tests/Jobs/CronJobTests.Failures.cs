@@ -30,6 +30,62 @@ public sealed partial class CronJobTests
         server.Log.Count("Job 'report' is abandoned for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData(MissedRuns.RunLatest, 60)]
+    [InlineData(MissedRuns.Skip, 60)]
+    [InlineData(MissedRuns.RunAll, 300)]
+    public async Task Retry_delay_ends_at_the_next_occurrence_except_with_RunAll(MissedRuns rule, int expectedDelaySeconds)
+    {
+        var retriedAt = new TaskCompletionSource<DateTimeOffset>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var server = await CronServer.StartAsync(_locks, _time, EachMinute, FailOnce, options =>
+        {
+            options.MissedRuns = rule;
+            options.RetryDelay = 5 * Minute;
+        });
+        await _time.UntilArmedAsync();
+        _time.Advance(TimeUntilFirstMinute);
+        await Eventually.BecomesTrueAsync(() => server.Log.Count("in attempt 1 of 3") == 1, "the failure is logged");
+        await _time.UntilArmedAsync(TimersDuringRetryDelay);
+
+        _time.Advance(TimeSpan.FromSeconds(expectedDelaySeconds - 1));
+        _time.ArmedTimers.ShouldBe(TimersDuringRetryDelay);
+        _locks.Held.ShouldBe(["report"]);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        (await retriedAt.Task.WithTestTimeout()).ShouldBe(Midnight + Minute + TimeSpan.FromSeconds(expectedDelaySeconds));
+        _runs.Take(2).ShouldBe(["00:01 #1", "00:01 #2"]);
+
+        Task FailOnce(JobRun run, CancellationToken cancellationToken)
+        {
+            if (Record(run) == "00:01 #1")
+                throw new IOException("The mail server is unavailable.");
+
+            retriedAt.TrySetResult(_time.GetUtcNow());
+            return Task.CompletedTask;
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Cancellation_token_of_a_job_is_canceled_before_the_release_when_its_method_completes(bool throws)
+    {
+        var heldAtCancellation = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var server = await StartAsync((_, cancellationToken) =>
+        {
+            cancellationToken.Register(() => heldAtCancellation.SetResult(_locks.Held.Count == 1));
+            cancellationToken.Register(() => throw new IOException("A callback of the application has failed."));
+            return throws ? throw new IOException("The job has failed.") : Task.CompletedTask;
+        });
+        await _time.UntilArmedAsync();
+
+        _time.Advance(TimeUntilFirstMinute);
+
+        (await heldAtCancellation.Task.WithTestTimeout()).ShouldBeTrue();
+        var outcome = throws ? "in attempt 1 of 3" : "has completed job";
+        await Eventually.BecomesTrueAsync(() => server.Log.Count(outcome) == 1, "the outcome is logged");
+    }
+
     [Fact]
     public async Task Default_attempts_outlast_a_lock_that_a_crashed_process_holds()
     {
