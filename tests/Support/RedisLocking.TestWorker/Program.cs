@@ -31,6 +31,7 @@ using StackExchange.Redis;
 // With "replies" as the second argument it receives replies while its thread pool is blocked: see Replies/ReplyWorker.cs.
 // With "migrate" as the second argument it acquires locks during a migration: see Migration/MigratingWorker.cs.
 // With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.
+// With "deployed" as the second argument it hosts a cron job and a leader: see Jobs/DeployedApplication.cs.
 // With "blocking" as the second argument it calls the adapters on every thread of its pool: see Migration/BlockingCallers.cs.
 // With "campaign" as the second argument it runs as a fault campaign worker with different commands: see Campaign/CampaignOptions.cs.
 if (args is [var redis, "campaign", .. var campaign])
@@ -55,6 +56,12 @@ if (args is [var store, "job", var scheduler, var ahead, var first])
 {
     var firstOccurrence = DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture));
     await JobWorker.RunAsync(store, scheduler, ParseMilliseconds(ahead), firstOccurrence);
+    return;
+}
+
+if (args is [var lockStore, "deployed", var jobClass])
+{
+    await DeployedApplication.RunAsync(lockStore, jobClass);
     return;
 }
 

@@ -28,7 +28,8 @@ public static partial class ProcessSignals
     /// <summary>Requests an immediate exit by sending SIGQUIT.</summary>
     internal static void Quit(int processId) => Send(processId, SigQuit);
 
-    internal static void Terminate(int processId) => Send(processId, SigTerm);
+    /// <summary>Requests a graceful shutdown by sending SIGTERM.</summary>
+    public static void Terminate(int processId) => Send(processId, SigTerm);
 
     // The state is the first field after the program's name, which is in parentheses.
     private static bool IsStopped(int processId)

@@ -49,11 +49,21 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Reads the next output line, or returns null at the end of the output.</summary>
     public Task<string?> NextLineOrEndAsync() => _process.StandardOutput.ReadLineAsync().WithTestTimeout();
 
+    /// <summary>Reads the remaining output lines, without a timeout.</summary>
+    public async IAsyncEnumerable<string> ReadAllLinesAsync()
+    {
+        while (await _process.StandardOutput.ReadLineAsync() is { } line)
+            yield return line;
+    }
+
     public async Task SendAsync(string command)
     {
         await _process.StandardInput.WriteLineAsync(command);
         await _process.StandardInput.FlushAsync();
     }
+
+    /// <summary>Sends SIGTERM.</summary>
+    public void Terminate() => ProcessSignals.Terminate(_process.Id);
 
     public void Pause() => _process.Pause();
 
