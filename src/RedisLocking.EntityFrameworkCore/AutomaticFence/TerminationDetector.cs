@@ -45,14 +45,21 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
             if (transaction.FindSession(connection.DbConnection) is { } session)
                 await session.ExecuteAsync("SELECT 1", [], cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (Detect(transaction, failure) is { } termination)
+        catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
         {
-            throw termination;
+            ThrowIfTerminated(transaction, failure);
+            throw;
         }
 
         // The driver might have noticed the termination earlier, and closed the connection.
-        if (DetectCore(transaction, failure: null) is { } previous)
-            throw previous;
+        ThrowIfTerminated(transaction, failure: null);
+    }
+
+    private void ThrowIfTerminated(AutomaticFenceTransaction transaction, Exception? failure)
+    {
+        var termination = DetectCore(transaction, failure);
+        if (termination is not null)
+            throw termination;
     }
 
     private bool CanBeTerminated([NotNullWhen(true)] AutomaticFenceTransaction? transaction) =>
