@@ -34,6 +34,13 @@ public sealed class CallerComparisonTests
     [InlineData(OrderNumber, "X-Forwarded-User: #")]
     [InlineData(OrderNumber, "Authorization: HMAC id=#")]
     [InlineData(OrderNumber, "Cookie: guest=#")]
+    [InlineData(OrderNumber, "X-Signature: #")]
+    [InlineData(OrderNumber, "X-Nonce: #", "Cookie: guest=7")]
+    [InlineData(OrderNumber, "X-Signature: #", "X-Api-Key: ")]
+    [InlineData(OrderNumber, "X-Signature: same", "X-Api-Key: #")]
+    [InlineData(OrderNumber, "Signature: keyId=#", "X-Api-Key: gateway")]
+    [InlineData(OrderNumber, "Signature-Input: sig=();keyid=#", "X-Api-Key: gateway")]
+    [InlineData($"claim-{RandomKey}", "Cookie: guest=#")]
     public async Task Request_from_another_caller_returns_422_and_the_first_caller_is_still_replayed(string key, params string[] headers)
     {
         await using var app = await StartAsync();
@@ -55,6 +62,9 @@ public sealed class CallerComparisonTests
     [InlineData(OrderNumber, "X-Original-Host: backend#", "X-Original-For: 192.0.2.1:500#", "X-Real-IP: 192.0.2.#")]
     [InlineData(OrderNumber, "traceparent: #", "X-Request-Id: #", "X-Retry-Count: #", "X-Timestamp: #", "User-Agent: app/#")]
     [InlineData(OrderNumber, "X-Amz-Cf-Id: #", "X-Azure-ClientIP: 192.0.2.#", "X-Varnish: #", "x-datadog-parent-id: #", "newrelic: #")]
+    [InlineData(OrderNumber, "X-Client-Port: 500#", "CloudFront-Viewer-Address: 192.0.2.1:500#", "Rndr-Id: #", "X-Timer: S#")]
+    [InlineData(OrderNumber, "X-Api-Key: ann", "X-Timestamp: #", "X-Signature: #", "X-Nonce: #")]
+    [InlineData(OrderNumber, "Authorization: Partner ann", "X-Hub-Signature-256: #")]
     [InlineData(OrderNumber, "Cookie: guest=7; _ga=#; AWSALB=#")]
     public async Task Retry_is_replayed_despite_values_that_change_between_attempts(string key, params string[] headers)
     {

@@ -45,7 +45,7 @@ public sealed class GeneratedCallerTests
         {
             var operation = operations[random.Next(operations.Length)];
 
-            // The library doesn't know this header, so it can reject a retry because of it, but must not run that retry.
+            // Without a compared credential, the library can reject a retry because of its signature, but must not run that retry.
             var hasSignature = random.Next(4) == 0;
             using var response = await app.OrderAsync(operation.Key, CreateHeaders(random, identity, operation, hasSignature));
             var hasRun = firstResponses.TryGetValue(operation, out var first);

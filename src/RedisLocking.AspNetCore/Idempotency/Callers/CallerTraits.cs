@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Idempotency;
@@ -10,8 +11,9 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 /// <remarks>
 /// The traits aren't part of a record's name, so a retry whose traits have changed is rejected and never runs the handler again. To reject as few retries
-/// as possible, most traits are compared only for a key that two callers can choose by accident. Changing the traits requires a new version of
-/// <see cref="RequestFingerprint"/>.
+/// as possible, most traits are compared only for a key that two callers can choose by accident. If the traits change, a request that has
+/// an affected value receives 422 for a response that another version has stored. A new version of <see cref="RequestFingerprint"/> doesn't prevent that,
+/// because version 0.14.0 can't read such a response at all.
 /// </remarks>
 internal static class CallerTraits
 {
@@ -34,6 +36,8 @@ internal static class CallerTraits
                 traits.Add($"claim {claim.Value}");
         }
 
+        // Without a credential that is compared, a signature might be the only difference between two callers.
+        var ignoresSignatures = isAnonymous && !hasRandomKey && HasCredential(request);
         foreach (var (name, values) in request.Headers)
         {
             if (IsComparedHeader(name, values.ToString()))
@@ -62,10 +66,16 @@ internal static class CallerTraits
                 return true;
             if (hasRandomKey || TraitNames.IsAttemptHeader(name))
                 return false;
+            if (ignoresSignatures && TraitNames.IsSignatureHeader(name))
+                return false;
 
             return isAnonymous || boundHeaders.Contains(name);
         }
     }
+
+    private static bool HasCredential(HttpRequest request) =>
+        !StringValues.IsNullOrEmpty(request.Headers.Authorization)
+        || request.Headers.Any(static header => TraitNames.IsApiKeyHeader(header.Key) && !StringValues.IsNullOrEmpty(header.Value));
 
     // A port or an IP address identifies an application instance instead of a tenant. So does the host, if a proxy has replaced it.
     private static string GetHostName(HttpRequest request)
