@@ -43,6 +43,31 @@ public sealed class AtMostOnceTests
         _runs.ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData(true, false, 1)]
+    [InlineData(false, true, 2)]
+    [InlineData(null, true, 1)]
+    [InlineData(null, false, 2)]
+    public async Task AtMostOnce_on_the_attribute_overrides_the_policy(bool? onAttribute, bool inPolicy, int runs)
+    {
+        var attribute = onAttribute is { } value ? new IdempotentAttribute { AtMostOnce = value } : new IdempotentAttribute();
+        await using var app = await IdempotentApp.StartAsync(
+            app => app.MapPost("/", () => Results.Text(RecordRun(), statusCode: 500)).RequireIdempotency(attribute),
+            options => options.DefaultPolicy = options.DefaultPolicy with { AtMostOnce = inPolicy });
+
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
+
+        _runs.ShouldBe(runs);
+    }
+
+    [Fact]
+    public async Task Startup_fails_when_the_attribute_sets_AtMostOnce_and_the_policy_proceeds_during_an_outage() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(
+            app => app.MapPost("/", [Idempotent(AtMostOnce = true)] () => ""),
+            options => options.DefaultPolicy = options.DefaultPolicy with { WhenUnavailable = WhenUnavailable.Proceed })))
+                .Message.ShouldContain("Remove one of them");
+
     [Fact]
     public async Task AtMostOnce_returns_409_while_the_key_is_locked_and_410_after_the_lock_is_lost()
     {
