@@ -31,8 +31,8 @@ public enum LockRejectionReason
     AnswerGone,
 
     /// <summary>
-    /// A previous request with this <c>Idempotency-Key</c> might have had an effect, but has no stored response.
-    /// <see cref="IdempotencyPolicy.AtMostOnce"/> prevents it from running again.
+    /// A previous request with this <c>Idempotency-Key</c> might have had an effect, but has no stored response. It doesn't run again, because it
+    /// failed after a commit or uses <see cref="IdempotencyPolicy.AtMostOnce"/>.
     /// </summary>
     OutcomeUnknown,
 }

@@ -44,7 +44,7 @@ public sealed record IdempotencyPolicy
     /// process crashes, a duplicate request receives 410. This option costs one additional round trip.
     /// </summary>
     /// <value>
-    /// The default is false, which runs retries until there's a final response. This option can't be combined with
+    /// The default is false, which lets a retry run after a crash, or after a failure without an observed commit. This option can't be combined with
     /// <see cref="WhenUnavailable.Proceed"/>.
     /// </value>
     public bool AtMostOnce { get; init; }

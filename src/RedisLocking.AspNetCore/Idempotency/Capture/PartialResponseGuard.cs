@@ -23,12 +23,16 @@ internal static class PartialResponseGuard
         }
     };
 
-    /// <summary>Freezes the status of a captured response if the handler has thrown after its first write.</summary>
+    /// <summary>Records an exception of the handler, and freezes the status of a captured response if the handler has already written to it.</summary>
     /// <param name="context">The request.</param>
     /// <param name="failure">The exception that the handler threw, or null if it succeeded.</param>
     public static void OnHandlerCompleted(HttpContext context, Exception? failure)
     {
-        if (failure is not null && context.Features.Get<IHttpResponseFeature>() is CapturedResponseFeature head)
+        if (failure is null)
+            return;
+
+        PendingResponse.Find(context)?.HasHandlerThrown = true;
+        if (context.Features.Get<IHttpResponseFeature>() is CapturedResponseFeature head)
             head.FreezeIfStarted();
     }
 }

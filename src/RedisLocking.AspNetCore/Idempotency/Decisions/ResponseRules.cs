@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Diagnostics;
 
 namespace RedisLocking.AspNetCore.Idempotency;
@@ -41,6 +42,26 @@ internal static class ResponseRules
     {
         var effectiveState = state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, StoredWithData.None) : state;
         return ShouldStore(effectiveState, policy, response);
+    }
+
+    /// <summary>
+    /// Returns whether a request whose response isn't stored must still prevent a retry from running, provided that it has committed a write.
+    /// </summary>
+    /// <param name="state">The state of the response.</param>
+    /// <param name="policy">The policy.</param>
+    /// <param name="response">The response, or null if the endpoint has thrown an exception or its response was discarded.</param>
+    /// <param name="wasInterrupted">Whether the handler has thrown or was canceled, even if a filter or middleware has then produced the response.</param>
+    public static bool KeepsKeyAfterCommit(ResponseState state, IdempotencyPolicy policy, StoredResponse? response, bool wasInterrupted)
+    {
+        // With 503 or DoNotKeepAnswer, the application requests a retry, which can continue its work.
+        var isServerError = response?.Status is >= StatusCodes.Status500InternalServerError and not StatusCodes.Status503ServiceUnavailable;
+        var hasFailed = response is null || wasInterrupted || isServerError;
+        if (!hasFailed || state.Reason is DiscardReason.NoEffect)
+            return false;
+
+        // A record that was written with the data shows the real outcome, and the start record of AtMostOnce already prevents the retry.
+        var hasStartRecord = policy.AtMostOnce && state.Stage is not ResponseStage.BeforeHandler;
+        return state.WithData is StoredWithData.None && !hasStartRecord;
     }
 
     /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>

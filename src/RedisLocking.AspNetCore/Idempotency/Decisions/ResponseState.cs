@@ -31,7 +31,7 @@ internal enum DiscardReason : byte
 {
     None,
 
-    /// <summary>The request changed nothing, so a retry can run unless the policy forbids it.</summary>
+    /// <summary>The request changed nothing, or a retry continues its work, so a retry can run unless the policy forbids it.</summary>
     NoEffect,
 
     /// <summary>A newer request has started, or a lock was lost.</summary>

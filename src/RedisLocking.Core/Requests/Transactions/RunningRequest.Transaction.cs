@@ -38,6 +38,9 @@ internal partial class RunningRequest
     /// </summary>
     public Type? CommittedMessage { get; set; }
 
+    /// <summary>Gets the object that tracks whether the request has committed a write, or null if the request isn't idempotent.</summary>
+    public CommitTracker? Commits { get; init; }
+
     /// <summary>
     /// Waits until a message can use the enclosing transaction. Returns the request that sent the message, or null if there is no transaction.
     /// </summary>

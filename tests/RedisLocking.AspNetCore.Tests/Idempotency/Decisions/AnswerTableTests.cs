@@ -8,6 +8,7 @@ public sealed class AnswerTableTests
 {
     private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";
     private const string Nothing = RequestSimulator.Nothing;
+    private const string FailedAfterCommit = RequestSimulator.FailedAfterCommit;
 
     private static readonly Lazy<Task<List<(Situation Situation, Outcome Outcome)>>> Simulations = new(() => Task.Run(SimulateAllAsync));
 
@@ -15,7 +16,7 @@ public sealed class AnswerTableTests
     public async Task Every_idempotency_situation_matches_the_decision_table()
     {
         var rows = await Simulations.Value;
-        string[] names = ["start", "discards", "keeps with data", "transaction", "status", "body", "interruption", "store"];
+        string[] names = ["start", "has committed", "discards", "keeps with data", "transaction", "status", "body", "interruption", "store"];
         string[] namesWithRelease = [.. names, "awaits release"];
 
         var table = string.Join(
@@ -43,7 +44,40 @@ public sealed class AnswerTableTests
         var failed = (await Simulations.Value)
             .Where(row => row.Situation.Transaction is TransactionKind.CommitThrows or TransactionKind.CommitOutage or TransactionKind.CommitLost);
 
-        failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && row.Outcome.Stored == Nothing);
+        failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && (row.Outcome.Stored == Nothing || row.Outcome.Stored == FailedAfterCommit));
+    }
+
+    [Fact]
+    public async Task Failure_after_a_commit_keeps_the_key_unless_the_application_requests_a_retry()
+    {
+        var failed = (await Simulations.Value)
+            .Where(row => row.Situation is { Start: StartKind.Handler, HasCommitted: true, Discards: false, KeepsWithData: false })
+            .Where(row => row.Situation.Transaction is TransactionKind.None or TransactionKind.HandlerThrows or TransactionKind.Returns422)
+            .Where(row => row.Situation is { Status: 500 } or { Interruption: not (InterruptionKind.None or InterruptionKind.Disconnect) }).ToList();
+
+        failed.ShouldNotBeEmpty();
+        failed.ShouldAllBe(row => row.Outcome.Stored != Nothing);
+    }
+
+    [Fact]
+    public async Task Key_is_kept_only_after_a_commit_and_never_in_place_of_a_response_in_the_transaction()
+    {
+        var kept = (await Simulations.Value).Where(row => row.Outcome.Stored == FailedAfterCommit).ToList();
+
+        kept.ShouldAllBe(row => row.Situation.HasCommitted && !row.Outcome.InTransaction.StartsWith("data and", StringComparison.Ordinal));
+        kept.ShouldNotContain(row => row.Situation.Status == 503 && row.Situation.Transaction == TransactionKind.None
+            && row.Situation.Interruption == InterruptionKind.None);
+    }
+
+    [Fact]
+    public async Task Commit_changes_nothing_for_a_successful_request()
+    {
+        var successes = (await Simulations.Value)
+            .Where(row => row.Situation is { Start: StartKind.Handler or StartKind.OnceHandler, Status: 201, Interruption: InterruptionKind.None })
+            .Where(row => row.Situation is { Body: BodyKind.Complete, Transaction: TransactionKind.None or TransactionKind.Commits })
+            .ToDictionary();
+
+        successes.ShouldAllBe(row => row.Value == successes[row.Key.WithoutCommit()]);
     }
 
     // AtMostOnce can store a response even after a rollback, because a handler that has started must not run again.
@@ -71,7 +105,18 @@ public sealed class AnswerTableTests
     {
         var responded = (await Simulations.Value).Where(row => row.Outcome.Sent.StartsWith("the response", StringComparison.Ordinal));
 
-        responded.ShouldAllBe(row => row.Situation.Body == BodyKind.Complete && row.Situation.Store != StoreKind.Rejects);
+        // After a commit and a failure, the store receives only the record for retries, and not the response.
+        responded.ShouldAllBe(row => row.Situation.Body == BodyKind.Complete);
+        responded.ShouldAllBe(row => row.Situation.Store != StoreKind.Rejects || row.Outcome.Stored == FailedAfterCommit);
+    }
+
+    [Fact]
+    public async Task Keeping_the_key_after_a_commit_does_not_change_the_response_to_the_first_request()
+    {
+        var outcomes = (await Simulations.Value).ToDictionary();
+
+        foreach (var (situation, outcome) in outcomes.Where(row => row.Value.Stored == FailedAfterCommit))
+            outcome.Sent.ShouldBe(outcomes[situation.WithoutCommit() with { Store = StoreKind.Accepts }].Sent);
     }
 
     private static async Task<List<(Situation, Outcome)>> SimulateAllAsync()
@@ -99,7 +144,7 @@ public sealed class AnswerTableTests
 
     private static string[] GetFacts(Situation situation, Outcome outcome) =>
     [
-        $"{situation.Start}", $"{situation.Discards}", $"{situation.KeepsWithData}", $"{situation.Transaction}", $"{situation.Status}", $"{situation.Body}",
-        $"{situation.Interruption}", $"{situation.Store}", $"{outcome.AwaitsRelease}",
+        $"{situation.Start}", $"{situation.HasCommitted}", $"{situation.Discards}", $"{situation.KeepsWithData}", $"{situation.Transaction}",
+        $"{situation.Status}", $"{situation.Body}", $"{situation.Interruption}", $"{situation.Store}", $"{outcome.AwaitsRelease}",
     ];
 }

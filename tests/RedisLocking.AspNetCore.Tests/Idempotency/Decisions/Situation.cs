@@ -2,6 +2,7 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Describes the events that can affect the first request with an idempotency key, in the order in which they occur.</summary>
 /// <param name="Start">The policy, and whether the handler starts.</param>
+/// <param name="HasCommitted">Whether the endpoint first commits a write outside of its fenced transaction, if it has one.</param>
 /// <param name="Discards">Whether the endpoint calls <c>DoNotKeepAnswer</c>.</param>
 /// <param name="KeepsWithData">Whether the endpoint calls <c>KeepAnswerAsync</c>.</param>
 /// <param name="Transaction">The outcome of the fenced transaction.</param>
@@ -10,21 +11,24 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 /// <param name="Interruption">What happens before that middleware returns.</param>
 /// <param name="Store">How the store replies to an attempt to store the response.</param>
 internal sealed record Situation(
-    StartKind Start, bool Discards, bool KeepsWithData, TransactionKind Transaction,
+    StartKind Start, bool HasCommitted, bool Discards, bool KeepsWithData, TransactionKind Transaction,
     int Status, BodyKind Body, InterruptionKind Interruption, StoreKind Store)
 {
     public bool IsAtMostOnce => Start is not (StartKind.NoHandler or StartKind.Handler);
 
+    public Situation WithoutCommit() => this with { HasCommitted = false };
+
     /// <summary>Gets every combination, each with a store that accepts the response.</summary>
     public static IEnumerable<Situation> All =>
         from start in Enum.GetValues<StartKind>()
+        from hasCommitted in (bool[])[false, true]
         from discards in (bool[])[false, true]
         from keepsWithData in (bool[])[false, true]
         from transaction in Enum.GetValues<TransactionKind>()
-        from status in (int[])[200, 201, 203, 422, 500]
+        from status in (int[])[200, 201, 203, 422, 500, 503]
         from body in Enum.GetValues<BodyKind>()
         from interruption in Enum.GetValues<InterruptionKind>()
-        select new Situation(start, discards, keepsWithData, transaction, status, body, interruption, StoreKind.Accepts);
+        select new Situation(start, hasCommitted, discards, keepsWithData, transaction, status, body, interruption, StoreKind.Accepts);
 }
 
 /// <summary>Specifies how a request starts. "Once" means <see cref="IdempotencyPolicy.AtMostOnce"/>, whose start record can be rejected or fail.</summary>

@@ -1,0 +1,166 @@
+using Npgsql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Idempotency;
+
+/// <summary>Tests the retry of a request whose connection to PostgreSQL fails, or whose write is rejected late.</summary>
+[Tier.System]
+public sealed class UnknownCommitTests(Databases databases) : RetryTest(databases, Provider.PostgreSql)
+{
+    [Theory]
+    [InlineData("save")]
+    [InlineData("raw SQL")]
+    [InlineData("commit")]
+    public async Task Commit_whose_reply_is_lost_keeps_the_key(string kind)
+    {
+        var (app, proxy) = await StartBehindProxyAsync();
+
+        var result = await RunAndThrowAsync(app, "unlocked", async db =>
+        {
+            await db.Database.OpenConnectionAsync();
+            var product = await db.Products.SingleAsync(row => row.Id == Id);
+            product.Stock--;
+            await using var transaction = kind == "commit" ? await db.Database.BeginTransactionAsync() : null;
+            if (transaction is not null)
+                await db.SaveChangesAsync();
+
+            proxy.HoldReplies();
+            var write = kind == "raw SQL" ? BuyInSqlAsync(db) : transaction?.CommitAsync() ?? db.SaveChangesAsync();
+            await Eventually.BecomesTrueAsync(async () => await ReadStockAsync() == 99, "the database has committed");
+            proxy.DropConnections();
+            proxy.PassReplies();
+            await write;
+        });
+
+        result.ShouldBe((Gone, 1, 0));
+    }
+
+    [Fact]
+    public async Task Connection_that_fails_while_the_fence_checks_a_commit_lets_the_retry_run()
+    {
+        var (app, proxy) = await StartBehindProxyAsync();
+
+        var result = await RunAndThrowAsync(app, "locked", async db =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await BuyAsync(db);
+            proxy.DropConnections();
+            await transaction.CommitAsync();
+        });
+
+        result.ShouldBe((Ok, 0, 1));
+    }
+
+    [Theory]
+    [InlineData("unlocked")]
+    [InlineData("locked")]
+    public async Task Commit_after_an_administrator_has_closed_the_session_lets_the_retry_run(string route)
+    {
+        var result = await RunAndThrowAsync(await StartAsync(), route, async db =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await BuyAsync(db);
+            await Database.BreakConnectionAsync(db);
+            await transaction.CommitAsync();
+        });
+
+        result.ShouldBe((Ok, 0, 1));
+    }
+
+    [Theory]
+    [InlineData("unlocked", false)]
+    [InlineData("unlocked", true)]
+    [InlineData("locked", false)]
+    [InlineData("locked", true)]
+    public async Task Write_that_a_deferred_constraint_rejects_lets_the_retry_run(string route, bool hasTransaction)
+    {
+        await ExecuteAsync($"""
+            CREATE OR REPLACE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''Negative stock''; END';
+            CREATE CONSTRAINT TRIGGER stock_{Id} AFTER UPDATE ON products INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.stock < 0) EXECUTE FUNCTION reject()
+            """);
+
+        var result = await RunAndThrowAsync(await StartAsync(), route, async db =>
+        {
+            await using var transaction = hasTransaction ? await db.Database.BeginTransactionAsync() : null;
+            db.Update(new Product { Id = Id, Stock = -1 });
+            await db.SaveChangesAsync();
+            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        });
+
+        result.ShouldBe((Ok, 0, 1));
+    }
+
+    [Fact]
+    public async Task Write_that_the_fence_rejects_lets_the_retry_run()
+    {
+        var app = await StartAsync();
+
+        var result = await RunAndThrowAsync(app, "locked", async db =>
+        {
+            var product = await db.Products.SingleAsync(row => row.Id == Id);
+            await ExecuteAsync($"UPDATE lock_fence SET token = token + 1, lease_id = 'newer' WHERE resource = 'product:{Id}'");
+            product.Stock--;
+            await Should.ThrowAsync<LockLostException>(() => db.SaveChangesAsync());
+            await ExecuteAsync($"DELETE FROM lock_fence WHERE resource = 'product:{Id}'");
+        });
+
+        result.ShouldBe((Ok, 0, 1));
+    }
+
+    [Fact]
+    public async Task Function_and_procedure_that_ExecuteSql_calls_keep_the_key()
+    {
+        await ExecuteAsync("""
+            CREATE FUNCTION buy(int) RETURNS void LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1';
+            CREATE PROCEDURE purchase(int) LANGUAGE sql AS 'SELECT buy($1)'
+            """);
+        var app = await StartAsync();
+
+        (await RunAndThrowAsync(app, "unlocked", db => db.Database.ExecuteSqlAsync($"SELECT buy({Id})"))).ShouldBe((Gone, 1, 0));
+        (await RunAndThrowAsync(app, "unlocked", db => db.Database.ExecuteSqlAsync($"CALL purchase({Id})"))).ShouldBe((Gone, 1, 0));
+    }
+
+    [Fact]
+    public async Task Observing_a_successful_request_adds_no_round_trip_to_the_database()
+    {
+        var (app, proxy) = await StartBehindProxyAsync();
+        await CountRoundTripsAsync(key: null);
+
+        var withoutKey = await CountRoundTripsAsync(key: null);
+        var withKey = await CountRoundTripsAsync(Guid.NewGuid());
+
+        withKey.ShouldBe(withoutKey);
+
+        // Counts only after the connection is open, because the startup checks also connect.
+        async Task<long> CountRoundTripsAsync(Guid? key)
+        {
+            long count = 0;
+            var status = await app.SendAsync("locked", Id, key, async (_, db) =>
+            {
+                await db.Database.OpenConnectionAsync();
+                var before = proxy.RoundTrips;
+                await BuyAsync(db);
+                await BuyInSqlAsync(db);
+                count = proxy.RoundTrips - before;
+                return Ok;
+            });
+            status.ShouldBe(Ok);
+            return count;
+        }
+    }
+
+    private async Task ExecuteAsync(string sql)
+    {
+        await using var db = Database.NewShop();
+        await TestDatabase.ExecuteScalarAsync(db, sql);
+    }
+
+    private async Task<(RetryApp App, TcpProxy Proxy)> StartBehindProxyAsync()
+    {
+        var connection = new NpgsqlConnectionStringBuilder(Database.ConnectionString) { Pooling = false };
+        var proxy = DisposeAfterTest(TcpProxy.Start(connection.Port));
+        connection.Port = proxy.Port;
+        var database = Database with { ConnectionString = connection.ConnectionString };
+        return (DisposeAfterTest(await RetryApp.StartAsync(database.Configure)), proxy);
+    }
+}
