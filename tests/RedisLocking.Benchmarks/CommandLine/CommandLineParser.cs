@@ -15,21 +15,22 @@ internal static class CommandLineParser
     private const int MaxRate = 10_000;
     private const int MaxSeconds = 600;
 
-    private static readonly string[] ScenariosWithCaseFilter = ["pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
+    private static readonly string[] ScenariosWithCaseFilter = ["registration", "variants", "pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
 
         Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]
 
-          {All,-12}{FormatDuration(scenarios.Sum(scenario => scenario.EstimatedDuration.TotalSeconds))}  everything below
+          {All,-14}{FormatDuration(scenarios.Sum(scenario => scenario.EstimatedDuration.TotalSeconds))}  everything below
         {string.Join(Environment.NewLine, scenarios.Select(FormatScenario))}
 
           --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
           --case TITLE       run only the case with this title, in {string.Join(", ", ScenariosWithCaseFilter)}
           --latency MS       time added to a round trip in network cases    (1 to 100, default 1)
           --rounds N         number of rounds for each participant          (1 to 100, default 4)
-          --workers N,N,…    concurrency levels (1 to 4096 each), in pair, request and service (default 1,64) and refuse (default 1)
+          --workers N,N,…    concurrency levels (1 to 4096 each), in pair, request and service (default 1,64), refuse (default 1),
+                             and registration and variants (default 1,32)
           --quick            shorter rounds: shows that everything runs, not how fast
           --json             print one JSON object per line and nothing else
           --page FILE        also replace the tables of these scenarios in a Markdown page
@@ -117,7 +118,7 @@ internal static class CommandLineParser
     private static TimeSpan ParseLatency(string option, string text) => TimeSpan.FromMilliseconds(ParseNumber(option, text, MaxLatencyMilliseconds));
 
     private static string FormatScenario(IScenario scenario) =>
-        $"  {scenario.Name,-12}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}";
+        $"  {scenario.Name,-14}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}";
 
     private static int[] ParseWorkers(string option, string text) => [.. text.Split(',').Select(number => ParseNumber(option, number, MaxWorkers))];
 

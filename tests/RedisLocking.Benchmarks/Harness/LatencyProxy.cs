@@ -18,20 +18,29 @@ internal sealed class LatencyProxy : IDisposable
     private readonly ConcurrentBag<Socket> _sockets = [];
     private readonly ConcurrentBag<Thread> _readers = [];
     private readonly Thread _accepting;
+    private long _delayedChunks;
 
     private LatencyProxy(int serverPort, TimeSpan latency)
     {
         _toServer = new(latency, Deliver);
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen();
-        Endpoint = $"{_listener.LocalEndPoint}";
+        Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
         _accepting = StartThread(() => Accept(serverPort));
     }
 
+    public int Port { get; }
+
     /// <summary>Gets the proxy's endpoint as <c>127.0.0.1:port</c>.</summary>
-    public string Endpoint { get; }
+    public string Endpoint => $"{IPAddress.Loopback}:{Port}";
+
+    /// <summary>Gets the number of chunks that clients have sent. A client that sends small requests one at a time sends one per round trip.</summary>
+    public long DelayedChunks => Interlocked.Read(ref _delayedChunks);
 
     public static bool IsLocal(string endpoint) => endpoint[..endpoint.LastIndexOf(':')] is "localhost" or "127.0.0.1";
+
+    /// <summary>Starts the proxy for a server on a loopback port.</summary>
+    public static LatencyProxy Start(int serverPort, TimeSpan latency) => new(serverPort, latency);
 
     /// <summary>Starts the proxy. Returns null for a remote server, which already has network latency.</summary>
     public static LatencyProxy? TryStart(string endpoint, TimeSpan latency)
@@ -40,7 +49,7 @@ internal sealed class LatencyProxy : IDisposable
             return null;
 
         var port = int.Parse(endpoint[(endpoint.LastIndexOf(':') + 1)..]);
-        return new LatencyProxy(port, latency);
+        return Start(port, latency);
     }
 
     public void Dispose()
@@ -69,7 +78,11 @@ internal sealed class LatencyProxy : IDisposable
         }
     }
 
-    private void ForwardWithDelay(Socket source, Socket destination) => Read(source, (buffer, length) => _toServer.Add((destination, buffer, length)));
+    private void ForwardWithDelay(Socket source, Socket destination) => Read(source, (buffer, length) =>
+    {
+        Interlocked.Increment(ref _delayedChunks);
+        _toServer.Add((destination, buffer, length));
+    });
 
     private static void ForwardImmediately(Socket source, Socket destination) => Read(source, (buffer, length) => Deliver((destination, buffer, length)));
 

@@ -10,7 +10,14 @@ internal sealed class RedisClient : IAsyncDisposable
     // The deadline is long so that a busy machine worsens the results instead of failing the run.
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
-    private RedisClient(ConnectionMultiplexer connection) => Connection = connection;
+    private RedisClient(string endpoint, ConnectionMultiplexer connection)
+    {
+        Endpoint = endpoint;
+        Connection = connection;
+    }
+
+    /// <summary>Gets the server's endpoint as <c>host:port</c>.</summary>
+    public string Endpoint { get; }
 
     public ConnectionMultiplexer Connection { get; }
 
@@ -24,7 +31,7 @@ internal sealed class RedisClient : IAsyncDisposable
         options.AllowAdmin = true;
         options.ConnectTimeout = 10_000;
         options.SyncTimeout = 30_000;
-        return new RedisClient(await ConnectionMultiplexer.ConnectAsync(options));
+        return new RedisClient(endpoint, await ConnectionMultiplexer.ConnectAsync(options));
     }
 
     /// <summary>Creates a lock provider with <c>AddRedisLocks</c> on this connection, which the baselines also use.</summary>

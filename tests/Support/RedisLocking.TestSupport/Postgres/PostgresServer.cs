@@ -11,11 +11,10 @@ public sealed class PostgresServer : IAsyncDisposable
     private readonly string _program = PostgresProgram.Find("postgres");
     private readonly string _initdb = PostgresProgram.Find("initdb");
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-pg-").FullName;
+    private readonly bool _isDurable;
     private ServerProcess? _process;
 
-    private PostgresServer()
-    {
-    }
+    private PostgresServer(bool isDurable) => _isDurable = isDurable;
 
     /// <summary>Gets the port that the server listens on.</summary>
     public int Port { get; private set; }
@@ -28,9 +27,22 @@ public sealed class PostgresServer : IAsyncDisposable
 
     /// <summary>Creates a cluster, starts a server, and waits until it accepts connections.</summary>
     /// <exception cref="InvalidOperationException">PostgreSQL isn't installed or failed to start.</exception>
-    public static async Task<PostgresServer> StartAsync()
+    public static Task<PostgresServer> StartAsync() => StartCoreAsync(isDurable: false);
+
+    /// <summary>Starts a server like <see cref="StartAsync"/>, whose commits wait for the disk as they do by default.</summary>
+    public static Task<PostgresServer> StartDurableAsync() => StartCoreAsync(isDurable: true);
+
+    /// <summary>Stops the server and deletes its data.</summary>
+    public async ValueTask DisposeAsync()
     {
-        var server = new PostgresServer();
+        await StopAsync();
+        if (Directory.Exists(_directory))
+            Directory.Delete(_directory, recursive: true);
+    }
+
+    private static async Task<PostgresServer> StartCoreAsync(bool isDurable)
+    {
+        var server = new PostgresServer(isDurable);
         try
         {
             await PostgresProgram.SetOwnerAsync(server._directory, TestTimeouts.LongOperation);
@@ -53,14 +65,6 @@ public sealed class PostgresServer : IAsyncDisposable
             await server.DisposeAsync();
             throw;
         }
-    }
-
-    /// <summary>Stops the server and deletes its data.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await StopAsync();
-        if (Directory.Exists(_directory))
-            Directory.Delete(_directory, recursive: true);
     }
 
     // Returns false if the port is in use, and throws for any other failure.
@@ -100,13 +104,14 @@ public sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    // The data is discarded after the test run, so disk synchronization is disabled.
     private IEnumerable<string> GetSettings()
     {
+        // The data is discarded after the test run, so disk synchronization is normally disabled.
+        string[] diskSettings = _isDurable ? [] : ["fsync=off", "synchronous_commit=off", "full_page_writes=off"];
         string[] settings =
         [
             $"port={Port.ToString(CultureInfo.InvariantCulture)}", "listen_addresses=127.0.0.1", "unix_socket_directories=", "max_connections=300",
-            "fsync=off", "synchronous_commit=off", "full_page_writes=off", "shared_buffers=32MB",
+            "shared_buffers=32MB", .. diskSettings,
         ];
         return settings.SelectMany(setting => new[] { "-c", setting });
     }

@@ -1,0 +1,61 @@
+using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Benchmarks.Harness;
+
+namespace RedisLocking.Benchmarks.Registrations;
+
+/// <summary>Hosts the README's registration with one kind of lock. Each application has a separate database.</summary>
+internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
+{
+    public Uri Address { get; } = new(app.Urls.Single());
+
+    public static async Task<RegistrationApp> StartAsync(RegistrationGuard guard, RegistrationDatabase database, RedisClient redis, string keyPrefix)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var databaseName = $"shop_{guard}";
+        builder.Services.AddDbContext<ShopDb>(options => database.Configure(options, databaseName));
+        builder.Services.AddMediatR(configuration => configuration
+            .RegisterServicesFromAssemblyContaining<RegistrationApp>()
+            .AddBehavior<IPipelineBehavior<AddUser, bool>, TransactionBehavior<AddUser>>()
+            .AddBehavior<IPipelineBehavior<LockedAddUser, bool>, TransactionBehavior<LockedAddUser>>());
+
+        var usesAttributes = guard is RegistrationGuard.Locked or RegistrationGuard.LockedWithFence;
+        if (usesAttributes)
+            AddLocks(builder, redis.Endpoint, keyPrefix);
+        if (guard is RegistrationGuard.LockedWithFence)
+            builder.AddFence<ShopDb>();
+
+        var app = builder.Build();
+        await using (var scope = app.Services.CreateAsyncScope())
+            await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
+
+        if (usesAttributes)
+            RegistrationEndpoints.MapWithAttributes(app);
+        else
+            RegistrationEndpoints.MapWithManualLock(app, new ManualLock(guard, redis.Database, keyPrefix));
+        await app.StartAsync();
+        return new RegistrationApp(app);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await app.StopAsync();
+        await app.DisposeAsync();
+    }
+
+    // As in the README, the library creates its connection from a connection string.
+    private static void AddLocks(WebApplicationBuilder builder, string redis, string keyPrefix)
+    {
+        builder.Configuration["ConnectionStrings:Redis"] = redis;
+        builder.AddRedisLocks(configure: options =>
+        {
+            options.KeyPrefix = keyPrefix;
+            options.OperationDeadline = RedisClient.Deadline;
+        });
+    }
+}

@@ -1,0 +1,51 @@
+namespace RedisLocking.Benchmarks.Registrations;
+
+/// <summary>Specifies the request and the database of a registration benchmark.</summary>
+/// <param name="Title">The title, without the number of callers.</param>
+/// <param name="Work">The work of each request.</param>
+/// <param name="Database">The database that stores the users.</param>
+internal sealed record RegistrationCase(string Title, RegistrationWork Work, DatabaseKind Database = DatabaseKind.PostgreSql);
+
+/// <summary>Specifies how an application prevents duplicate registrations.</summary>
+internal enum RegistrationGuard
+{
+    /// <summary><c>[Locked]</c> and <c>AddFence</c>.</summary>
+    LockedWithFence,
+
+    /// <summary><c>[Locked]</c> alone.</summary>
+    Locked,
+
+    /// <summary>A transaction that calls PostgreSQL's <c>pg_advisory_xact_lock</c>.</summary>
+    AdvisoryLock,
+
+    /// <summary>A lock that the endpoint acquires with DistributedLock.</summary>
+    DistributedLock,
+
+    None,
+}
+
+/// <summary>Specifies the work of a request. Each value is also the path of its endpoint.</summary>
+internal enum RegistrationWork
+{
+    /// <summary>The endpoint checks that the address is unused, and inserts a user.</summary>
+    Endpoint,
+
+    /// <summary>The endpoint sends a command, whose handler does the same work.</summary>
+    MediatR,
+
+    /// <summary>The command's handler runs in a transaction that a pipeline behavior begins, saves and commits.</summary>
+    TransactionBehavior,
+
+    /// <summary>The endpoint inserts a user and two subscriptions with one save.</summary>
+    ThreeRows,
+
+    /// <summary>The endpoint only checks that the address is unused.</summary>
+    ReadOnly,
+}
+
+internal enum DatabaseKind
+{
+    PostgreSql,
+    MariaDb,
+    Sqlite,
+}

@@ -1,0 +1,69 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.AspNetCore.Http;
+using RedisLocking.Benchmarks.Harness;
+
+namespace RedisLocking.Benchmarks.Registrations;
+
+/// <summary>Represents the result of one turn. The costs are those of this process for one request.</summary>
+/// <param name="Load">The rate and the allocations.</param>
+/// <param name="CpuMicroseconds">The CPU time.</param>
+/// <param name="Exceptions">The exceptions that were thrown, even if they were caught.</param>
+/// <param name="RoundTrips">The round trips to the database server, or zero if there's no server.</param>
+internal sealed record RegistrationTurn(LoadResult Load, double CpuMicroseconds, double Exceptions, double RoundTrips);
+
+/// <summary>Sends registrations from concurrent callers. Each request has a new address, so no two requests conflict.</summary>
+/// <param name="database">The proxy of the database server, or null if there's no server.</param>
+/// <param name="work">The work of each request.</param>
+/// <param name="callers">The number of callers, each of which waits for its response before it sends the next request.</param>
+/// <param name="stop">A token that stops waiting for the callers.</param>
+internal sealed class RegistrationLoad(LatencyProxy? database, RegistrationWork work, int callers, CancellationToken stop)
+{
+    private readonly string _path = RegistrationEndpoints.GetPath(work);
+    private long _exceptions;
+
+    private long RoundTrips => database?.DelayedChunks ?? 0;
+
+    public async Task<RegistrationTurn> RunTurnAsync(RegistrationApp app, TimeSpan length)
+    {
+        var connections = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => HttpConnection.OpenAsync(app.Address)));
+        AppDomain.CurrentDomain.FirstChanceException += OnException;
+        try
+        {
+            return await MeasureAsync(connections, length);
+        }
+        finally
+        {
+            AppDomain.CurrentDomain.FirstChanceException -= OnException;
+            foreach (var connection in connections)
+                connection.Dispose();
+        }
+    }
+
+    private async Task<RegistrationTurn> MeasureAsync(HttpConnection[] connections, TimeSpan length)
+    {
+        var cpuBefore = Environment.CpuUsage.TotalTime;
+        var exceptionsBefore = _exceptions;
+        var roundTripsBefore = RoundTrips;
+        var load = await Load.RunAsync(callers, length, (caller, clock) => SendAsync(connections[caller], clock), stop);
+        var cpu = Environment.CpuUsage.TotalTime - cpuBefore;
+        var exceptions = _exceptions - exceptionsBefore;
+        var roundTrips = RoundTrips - roundTripsBefore;
+        double requests = load.Operations;
+        return new RegistrationTurn(load, cpu.TotalMicroseconds / requests, exceptions / requests, roundTrips / requests);
+    }
+
+    private async Task<long> SendAsync(HttpConnection connection, TurnClock clock)
+    {
+        var requests = 0L;
+        for (; clock.IsRunning; requests++)
+        {
+            var response = await connection.SendAsync("POST", _path, $$"""{"email":"{{Guid.NewGuid():N}}@example.com"}""");
+            if (response.Status != StatusCodes.Status204NoContent)
+                throw new InvalidOperationException($"{_path} returned {response.Status} for an unused address.");
+        }
+
+        return requests;
+    }
+
+    private void OnException(object? sender, FirstChanceExceptionEventArgs eventArgs) => Interlocked.Increment(ref _exceptions);
+}
