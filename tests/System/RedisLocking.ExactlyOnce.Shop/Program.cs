@@ -14,6 +14,12 @@ if (builder.Configuration["Invoices"] is { } invoices)
     return;
 }
 
+if (builder.Configuration["Orders"] is { } orders)
+{
+    await FailingShop.RunAsync(builder, orders);
+    return;
+}
+
 var database = builder.Configuration.GetValue<Database>("Database");
 var connection = builder.Configuration["Connection"]!;
 if (builder.Configuration.GetValue<bool>("Stock"))
