@@ -3,7 +3,7 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>Contains the snippets for idempotent controllers in docs/web/idempotency.md, and for operating a job in docs/jobs/cron-jobs.md.</summary>
+/// <summary>Contains the snippets for idempotent controllers in docs/web/idempotency.md, and for operating a job in docs/jobs/job-administration.md.</summary>
 internal static class ControllerAndJobRecipes
 {
     public static void RequireKeys(WebApplication app)

@@ -4,7 +4,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/jobs/cron-jobs.md.</summary>
+/// <summary>The code of docs/jobs/cron-jobs-details.md.</summary>
 public static class Jobs
 {
     public interface IReports

@@ -3,7 +3,7 @@ using Hangfire.InMemory;
 
 namespace RedisLocking.Recipes.Tests.Background;
 
-/// <summary>Tests the import job of docs/jobs/cron-jobs.md on two Hangfire servers that share their storage.</summary>
+/// <summary>Tests the import job of docs/jobs/hangfire.md on two Hangfire servers that share their storage.</summary>
 public sealed class HangfireSharedStorageTests(RedisServerFixture redis) : RecipeTest(redis)
 {
     [Theory]
