@@ -34,6 +34,8 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [InlineData("docs/example.js", "lint", "full")]
     [InlineData("docs/example", "Repository.Tests:quick", "lint")]
     [InlineData("tests/System/platforms/Net11.props", "net11 wine", "Tests")]
+    [InlineData("tests/System/RedisLocking.EfCoreSuites/Example.cs", "efcore", "Server.Tests")]
+    [InlineData("src/RedisLocking.EntityFrameworkCore/Example.cs", "EntityFrameworkCore.Tests", "efcore")]
     [InlineData("tests/System/model/example.pml", "models", "Server.Tests")]
     [InlineData("tests/RedisLocking.MediatR.Tests/Example.cs", "MediatR.Tests net11", "Fencing.Tests Server.Tests wine")]
     [InlineData("src/RedisLocking.MongoDB/Example.csproj", "Repository.Tests", "Repository.Tests:quick")]
@@ -131,16 +133,16 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Parts_together_run_every_target_except_pods_once()
+    public async Task Parts_together_run_every_target_except_the_nightly_ones_once()
     {
         List<string> targets = [];
         foreach (var part in PartTable.Current.Parts.Append("Repository"))
             targets.AddRange(await _repository.GetSelectedTargetsAsync($"--all --part {part}"));
 
         // The projects replace dotnet-test, because each runs all of its tiers. The target clients includes clients:examples.
-        // A push must not select pods, which is unverified on kind.
+        // A push must not select pods, which is unverified on kind, or efcore, which is too slow for each commit.
         var knownTargets = await RunFunctionsAsync("""all_targets; printf "%s\n" "${command_targets[@]}" Benchmarks:build""");
-        var expectedTargets = knownTargets.Split('\n', StringSplitOptions.RemoveEmptyEntries).Except(["dotnet-test", "clients:examples", "pods"]);
+        var expectedTargets = knownTargets.Split('\n', StringSplitOptions.RemoveEmptyEntries).Except(["dotnet-test", "clients:examples", "efcore", "pods"]);
         targets.ShouldBe(expectedTargets, ignoreOrder: true);
     }
 

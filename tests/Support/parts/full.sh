@@ -8,6 +8,7 @@
 #       least       all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis
 #       outages     every case of the outage oracle, every pair of outage conditions, and 20 planned failovers
 #       databases   the fences on MongoDB and MySQL. CI runs them on PostgreSQL and MariaDB
+#       efcore      EF Core's specification tests with the fence, and generated programs on their models
 #       servers     each feature on Redis 6.2, and on the newest Redis and Valkey
 #       net11       the framework integrations on .NET 11
 #       native      the tool as a native executable

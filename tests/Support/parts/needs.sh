@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci extended least outages databases servers net11 native clients models alerts kubernetes pods wine)
+full_stages=(ci extended least outages databases efcore servers net11 native clients models alerts kubernetes pods wine)
 
 # conda-forge has no Redis 6.0, so environments.yml tests that version with its image.
 other_servers=(conda:redis=6.2 conda:redis=8 conda:valkey=9)
@@ -24,6 +24,7 @@ needs_of() {
     dotnet-test) echo dotnet redis-server git ;;
     databases) needs_of mongodb && needs_of mysql ;;
     mongodb | mysql) echo dotnet redis-server postgresql "$1" ;;
+    efcore) echo dotnet ;;
     sqlserver) echo dotnet redis-server postgresql ;;
     servers) echo dotnet "${other_servers[@]}" ;;
     conda:?*=?*) echo dotnet "$1" ;;
