@@ -127,9 +127,13 @@ internal sealed class ClientMonitor : IAsyncDisposable
     {
         if (_getCurrentClient() is not { } client)
             return true;
+        var wasDisconnected = ClientTopology.HasClosedConnection(client);
         var health = await ClientHealth.ProbeAsync(client, _clock, closing).ConfigureAwait(false);
         if (health.IsHealthy || closing.IsCancellationRequested)
             return true;
+
+        // A connection can close or reopen during the probe.
+        wasDisconnected |= ClientTopology.HasClosedConnection(client);
 
         if (_candidates.Count < MaxCandidates)
             _candidates.Add(_factory.ConnectAsync(attempts: 1));
@@ -146,7 +150,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
                 candidateHealth = await ClientHealth.ProbeAsync(candidate.Result, _clock, closing).ConfigureAwait(false);
             if (candidateHealth.IsBetterThan(health))
             {
-                var isReplaced = TryReplace(client, candidate.Result, health, closing);
+                var isReplaced = TryReplace(client, candidate.Result, FindExpectedReason(health, wasDisconnected), closing);
                 if (isReplaced)
                     return true;
             }
@@ -162,12 +166,11 @@ internal sealed class ClientMonitor : IAsyncDisposable
         }
     }
 
-    private bool TryReplace(IConnectionMultiplexer previous, IConnectionMultiplexer candidate, ClientHealth health, CancellationToken closing)
+    private bool TryReplace(IConnectionMultiplexer previous, IConnectionMultiplexer candidate, string? reason, CancellationToken closing)
     {
         using var critical = TimeCritical.Enter();
 
-        // A replacement for a known reason, such as a failover, is logged as information. Otherwise, the client was stuck, so log a warning.
-        var reason = FindExpectedReason(health);
+        // A replacement for a known reason, such as a failover or a restart, is logged as information. Otherwise, the client was stuck, so log a warning.
         if (!_trySwitchTo(candidate))
             return false;
         if (reason is null && _logger.IsEnabled(LogLevel.Warning))
@@ -182,11 +185,12 @@ internal sealed class ClientMonitor : IAsyncDisposable
         return true;
     }
 
-    private string? FindExpectedReason(ClientHealth health) => health switch
+    private string? FindExpectedReason(ClientHealth health, bool wasDisconnected) => health switch
     {
         { HasOnlyReplicas: true } => "it reached no primary",
         { HasMissedPromotion: true } => "it treated a promoted server as a replica",
         _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
+        _ when wasDisconnected => ClientTopology.ClosedConnectionReason,
         _ => null,
     };
 

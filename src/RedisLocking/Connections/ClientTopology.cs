@@ -5,8 +5,15 @@ namespace RedisLocking.Connections;
 /// <summary>Reads the state that a client has cached about its servers, without sending any commands.</summary>
 internal static class ClientTopology
 {
+    /// <summary>The reason to log if a client is replaced while <see cref="HasClosedConnection"/> is true.</summary>
+    public const string ClosedConnectionReason = "its connection was closed, for example by a restart of Redis, and a new client connected first";
+
     public static IEnumerable<IServer> GetPrimaries(IConnectionMultiplexer client) =>
         client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
+
+    /// <summary>Determines whether the client has detected that one of its connections is closed, in which case it's trying to reconnect.</summary>
+    public static bool HasClosedConnection(IConnectionMultiplexer client) =>
+        client.GetServers().Any(static server => !server.IsConnected) || !client.GetSubscriber().IsConnected();
 
     /// <summary>Determines whether the client has recognized a Cluster. A false result doesn't prove that the server isn't part of one.</summary>
     public static bool RecognizesCluster(IConnectionMultiplexer client) =>

@@ -43,6 +43,9 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private PrimaryCandidate? _candidate;
     private TimeSpan? _unresponsiveSince;
 
+    // Whether a connection was closed while the primary was unresponsive, as it is when the server restarts.
+    private bool _wasDisconnected;
+
     public PrimaryFollower(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
         _factory = factory;
@@ -125,12 +128,14 @@ internal sealed class PrimaryFollower : IAsyncDisposable
                 if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
+                    _wasDisconnected = false;
                     await DropCandidateAsync().ConfigureAwait(false);
                     return !reply.IsChanging;
                 }
 
                 // The client gets some time to recover. After that, it might be stuck, so a new client is tried concurrently.
                 _unresponsiveSince ??= _clock.Now;
+                _wasDisconnected |= ClientTopology.HasClosedConnection(_primary.Multiplexer);
                 if (_clock.Now - _unresponsiveSince < ServerQuery.ReplyTimeout)
                     return false;
             }
@@ -157,12 +162,22 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             return;
         _primary = next;
         _candidate = null;
+        LogSwitch(previous.EndPoint, next.EndPoint);
         _unresponsiveSince = null;
-        if (next.EndPoint.Equals(previous.EndPoint))
-            _logger.UnresponsiveClientReplaced(EndPointFormatter.Format(next.EndPoint));
-        else if (_logger.IsEnabled(LogLevel.Information))
-            _logger.PrimaryChanged(_sentinels.Service, EndPointFormatter.Format(previous.EndPoint), EndPointFormatter.Format(next.EndPoint));
+        _wasDisconnected = false;
         _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous));
+    }
+
+    private void LogSwitch(EndPoint previous, EndPoint next)
+    {
+        var previousAddress = EndPointFormatter.Format(previous);
+        var nextAddress = EndPointFormatter.Format(next);
+        if (!next.Equals(previous))
+            _logger.PrimaryChanged(_sentinels.Service, previousAddress, nextAddress);
+        else if (_wasDisconnected)
+            _logger.ClientRecreated(nextAddress, ClientTopology.ClosedConnectionReason);
+        else
+            _logger.UnresponsiveClientReplaced(nextAddress);
     }
 
     private async Task ClosePreviousAsync(PrimaryCandidate previous)

@@ -82,7 +82,7 @@ internal static partial class LockLog
         EventName = "PrimaryMoved")]
     public static partial void PrimaryChanged(this ILogger logger, string service, string former, string primary);
 
-    [LoggerMessage(16, LogLevel.Warning, "The Redis client did not respond although Redis at {EndPoints} can be reached; it was replaced",
+    [LoggerMessage(16, LogLevel.Warning, "A connection to Redis at {EndPoints} stopped responding without being closed, so it was replaced",
         EventName = "ClientReplaced")]
     public static partial void UnresponsiveClientReplaced(this ILogger logger, string endPoints);
 

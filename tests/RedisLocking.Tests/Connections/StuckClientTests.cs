@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
 using RedisLocking.TestSupport;
 using RedisLocking.Timing;
@@ -11,6 +11,8 @@ namespace RedisLocking.Tests.Connections;
 [Tier.System]
 public sealed class StuckClientTests
 {
+    private const int UnresponsiveEventId = 16;
+
     [Fact]
     public async Task Stuck_client_is_replaced_and_callbacks_receive_the_new_client()
     {
@@ -23,6 +25,20 @@ public sealed class StuckClientTests
     {
         await using var redis = await RedisWithSentinels.StartAsync();
         await AssertStuckClientIsReplacedAsync(redis.SentinelConnectionString);
+    }
+
+    [Fact]
+    public async Task Client_that_is_replaced_after_a_restart_of_Redis_causes_no_warning()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await AssertRestartLogsNoWarningAsync(server.ConnectionString, server);
+    }
+
+    [Fact]
+    public async Task Client_that_is_replaced_after_a_restart_of_a_Sentinel_primary_causes_no_warning()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        await AssertRestartLogsNoWarningAsync(redis.SentinelConnectionString, redis.Primary);
     }
 
     [Fact]
@@ -81,7 +97,8 @@ public sealed class StuckClientTests
 
     private static async Task AssertStuckClientIsReplacedAsync(string connectionString)
     {
-        await using var connection = RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
+        using var log = new RecordedLog(LogLevel.Information);
+        await using var connection = RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), log);
         var openedClients = new ConcurrentQueue<IConnectionMultiplexer>();
         connection.WhenOpened(openedClients.Enqueue);
         var stuck = await OpenAsync(connection);
@@ -93,6 +110,24 @@ public sealed class StuckClientTests
         var next = await connection.OpenAsync();
         await next.GetDatabase().PingAsync().WithTestTimeout();
         openedClients.ShouldBe([stuck, next]);
+        await Eventually.BecomesTrueAsync(() => log.CountEvent(UnresponsiveEventId) == 1, "the warning is logged");
+    }
+
+    private static async Task AssertRestartLogsNoWarningAsync(string connectionString, RedisServer server)
+    {
+        using var log = new RecordedLog(LogLevel.Information);
+        await using var connection = RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), log);
+        var previous = await OpenAsync(connection);
+
+        // Closing the client prevents it from reconnecting, so a new client always connects first.
+        await server.KillAsync();
+        await Eventually.BecomesTrueAsync(() => !previous.IsConnected, "the client has detected the closed connection");
+        await previous.CloseAsync();
+        await server.RestartAsync();
+        connection.SearchForPrimary();
+
+        await Eventually.BecomesTrueAsync(() => log.Count("was replaced, because its connection was closed") == 1, "the replacement is logged");
+        log.CountEvent(UnresponsiveEventId).ShouldBe(0);
     }
 
     // Newly started Sentinels might not respond immediately.
