@@ -3,19 +3,20 @@ using RedisLocking.Server.Events;
 namespace RedisLocking.Server.Contention;
 
 /// <summary>
-/// Records how long requests waited for each lock, across all service instances. The statistics cover the current five-minute period and the previous one,
-/// which are the last five to ten minutes unless this instance started more recently.
+/// Records the conflicts and wait times of each lock, across all service instances. A <em>conflict</em> is a request that was rejected or had to wait because
+/// another caller held the lock. The statistics cover the current five-minute period and the previous one, which are the last five to ten minutes unless this
+/// instance started more recently.
 /// </summary>
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
-    /// <summary>The maximum number of locks that are tracked in one period. Additional locks are ignored.</summary>
+    /// <summary>The maximum number of contended locks in one period. Other locks have a separate limit of the same size, so they never displace one.</summary>
     public const int MaxLocks = 10_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
-    private Dictionary<string, Counts> _previous = [];
-    private Dictionary<string, Counts> _current = new(StringComparer.Ordinal);
+    private PeriodCounts _previous = new();
+    private PeriodCounts _current = new();
     private DateTimeOffset _previousStart = time.GetUtcNow();
     private DateTimeOffset _currentStart = time.GetUtcNow();
 
@@ -27,21 +28,13 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         lock (_gate)
         {
             Rotate_NeedsGate();
-            if (!_current.TryGetValue(lockEvent.Name, out var counts))
-            {
-                if (_current.Count >= MaxLocks)
-                    return;
-                counts = new Counts();
-                _current.Add(lockEvent.Name, counts);
-            }
-
-            counts.Add(lockEvent, waitSeconds);
+            _current.Add(lockEvent, waitSeconds);
         }
     }
 
-    /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
+    /// <summary>Returns the locks that had conflicts, ordered by their number of conflicts and then by their total wait.</summary>
     /// <param name="includes">Selects locks by name.</param>
-    /// <returns>The start of the measured time, the locks, and whether both periods had room for every lock.</returns>
+    /// <returns>The start of the measured time, the locks, and whether both periods had room for every contended lock.</returns>
     public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks, bool IsComplete) GetContended(Func<string, bool> includes)
     {
         Dictionary<string, Counts> sumsByName;
@@ -52,22 +45,24 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             Rotate_NeedsGate();
             sumsByName = SumPeriods_NeedsGate(includes);
             since = _previousStart;
-            isComplete = _previous.Count < MaxLocks && _current.Count < MaxLocks;
+            isComplete = _previous.HasRoomForContendedLock && _current.HasRoomForContendedLock;
         }
 
         var locks = sumsByName
-            .Where(pair => pair.Value.TotalWaitSeconds > 0 || pair.Value.Rejections > 0 || pair.Value.Cancellations > 0)
-            .OrderByDescending(pair => pair.Value.TotalWaitSeconds)
-            .ThenByDescending(pair => pair.Value.Rejections)
+            .Where(pair => pair.Value.Conflicts > 0)
+            .OrderByDescending(pair => pair.Value.Conflicts)
+            .ThenByDescending(pair => pair.Value.TotalWaitSeconds)
             .ThenBy(pair => pair.Key, StringComparer.Ordinal)
             .Select(pair => pair.Value.ToContention(pair.Key));
         return (since, [.. locks], isComplete);
     }
 
+    private static bool IsConflict(LockEvent result) => result.Waited > 0 || result is { Type: LockEventType.Refused, Canceled: false };
+
     private Dictionary<string, Counts> SumPeriods_NeedsGate(Func<string, bool> includes)
     {
         var sumsByName = new Dictionary<string, Counts>(StringComparer.Ordinal);
-        foreach (var (name, counts) in _previous.Concat(_current).Where(pair => includes(pair.Key)))
+        foreach (var (name, counts) in _previous.CountsByName.Concat(_current.CountsByName).Where(pair => includes(pair.Key)))
         {
             if (!sumsByName.TryGetValue(name, out var sum))
             {
@@ -88,16 +83,44 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         if (elapsedPeriods < 1)
             return;
 
-        _previous = elapsedPeriods == 1 ? _current : [];
-        _current = new(StringComparer.Ordinal);
+        _previous = elapsedPeriods == 1 ? _current : new();
+        _current = new();
 
         // Advance by whole periods, so that their length doesn't depend on when the table is accessed.
         _currentStart += elapsedPeriods * Period;
         _previousStart = _currentStart - Period;
     }
 
+    private sealed class PeriodCounts
+    {
+        private int _contendedCount;
+
+        public Dictionary<string, Counts> CountsByName { get; } = new(StringComparer.Ordinal);
+
+        public bool HasRoomForContendedLock => _contendedCount < MaxLocks;
+
+        public void Add(LockEvent result, double waitSeconds)
+        {
+            var isConflict = IsConflict(result);
+            if (!CountsByName.TryGetValue(result.Name, out var counts))
+            {
+                var hasRoom = isConflict ? HasRoomForContendedLock : CountsByName.Count < MaxLocks;
+                if (!hasRoom)
+                    return;
+                counts = new Counts();
+                CountsByName.Add(result.Name, counts);
+            }
+
+            if (isConflict && counts.Conflicts == 0)
+                _contendedCount++;
+            counts.Add(result, waitSeconds);
+        }
+    }
+
     private sealed class Counts
     {
+        public int Conflicts { get; private set; }
+
         public int Acquisitions { get; private set; }
 
         public int Rejections { get; private set; }
@@ -117,12 +140,15 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
                 Cancellations++;
             else
                 Rejections++;
+            if (IsConflict(result))
+                Conflicts++;
             TotalWaitSeconds += waitSeconds;
             Waits.Add(waitSeconds);
         }
 
         public void Add(Counts other)
         {
+            Conflicts += other.Conflicts;
             Acquisitions += other.Acquisitions;
             Rejections += other.Rejections;
             Cancellations += other.Cancellations;

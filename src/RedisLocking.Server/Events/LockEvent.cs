@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Events;
 /// <param name="LeaseId">The ID of the lease, or null if the event isn't related to one lease.</param>
 /// <param name="Owner">The owner label, or the labels of the force-released leases. Null if there is none.</param>
 /// <param name="Token">The fencing token, or null if it's unknown, as for leases that weren't acquired through the service.</param>
-/// <param name="Waited">How long the request waited, in seconds. Null if it is unknown.</param>
+/// <param name="Waited">How long the request waited for other holders, in seconds. It's 0 if the lock was available, and null if it's unknown.</param>
 /// <param name="ExpiresIn">The time until an acquired lease expires unless it's renewed, in seconds. Null if it's unknown.</param>
 internal sealed record LockEvent(
     LockEventType Type, string Name, DateTimeOffset At, LockForm? Form = null, string? LeaseId = null, string? Owner = null, FencingToken? Token = null,

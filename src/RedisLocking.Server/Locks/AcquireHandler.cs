@@ -65,26 +65,23 @@ internal sealed class AcquireHandler(
             return await CompleteAttemptAsync(context, name, parameters, immediateHandle, waitedSeconds: 0, isIdempotent);
         }
 
-        var startedAt = time.GetTimestamp();
-        LeaseHandle? handle;
-        try
-        {
-            using var registration = waitingRequests.Add(name, parameters.Form, parameters.Options.Owner);
-            using var cancellation = waiterLimit.CreateCancellation(context);
-            handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            events.Report(CreateRejectionEvent(name, parameters, time.GetElapsedTime(startedAt).TotalSeconds) with { Canceled = true });
-            if (!context.RequestAborted.IsCancellationRequested)
-                return AcquireResult.NotAcquired(WaiterLimit.CreateCanceledResponse(context, name));
+        var result = await WaitForLockAsync(context, name, parameters);
+        if (!result.IsCanceled)
+            return await CompleteAttemptAsync(context, name, parameters, result.Handle, result.Waited.TotalSeconds, isIdempotent);
 
-            // Thousands of waiters can disconnect together. Rethrowing through the whole pipeline for each of them would delay other requests.
-            return AcquireResult.NotAcquired(TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
-        }
+        events.Report(CreateRejectionEvent(name, parameters, result.Waited.TotalSeconds) with { Canceled = true });
+        if (!context.RequestAborted.IsCancellationRequested)
+            return AcquireResult.NotAcquired(WaiterLimit.CreateCanceledResponse(context, name));
 
-        var waitedSeconds = time.GetElapsedTime(startedAt).TotalSeconds;
-        return await CompleteAttemptAsync(context, name, parameters, handle, waitedSeconds, isIdempotent);
+        // Thousands of waiters can disconnect together. Throwing through the whole pipeline for each of them would delay other requests.
+        return AcquireResult.NotAcquired(TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
+    }
+
+    private async Task<WaitResult> WaitForLockAsync(HttpContext context, LockName name, AcquireParameters parameters)
+    {
+        using var cancellation = waiterLimit.CreateCancellation(context);
+        return await waitingRequests.TrackAsync(
+            name, parameters.Form, parameters.Options.Owner, () => parameters.TryAcquireAsync(locks, name, cancellation.Token));
     }
 
     /// <summary>Reports the event for an attempt and creates its response. <paramref name="handle"/> is null if another caller holds the lock.</summary>

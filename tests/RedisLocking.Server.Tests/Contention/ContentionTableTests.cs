@@ -77,4 +77,33 @@ public sealed class ContentionTableTests
 
         table.GetContended(_ => true).IsComplete.ShouldBeFalse();
     }
+
+    [Fact]
+    public void Locks_are_ranked_by_the_sum_of_their_rejections_and_waits()
+    {
+        var table = new ContentionTable(new FakeTimeProvider());
+
+        table.Observe(new LockEvent(LockEventType.HandedOff, "one long wait", At: default, Waited: 30));
+        table.Observe(new LockEvent(LockEventType.Refused, "one rejection", At: default, Waited: 0));
+        table.Observe(new LockEvent(LockEventType.Refused, "both", At: default, Waited: 0));
+        table.Observe(new LockEvent(LockEventType.HandedOff, "both", At: default, Waited: 0.1));
+        table.Observe(new LockEvent(LockEventType.Granted, "free", At: default, Waited: 0));
+        table.Observe(new LockEvent(LockEventType.Refused, "canceled while free", At: default, Waited: 0) { Canceled = true });
+
+        table.GetContended(_ => true).Locks.Select(statistics => statistics.Name).ShouldBe(["both", "one long wait", "one rejection"]);
+    }
+
+    [Fact]
+    public void Uncontended_locks_do_not_displace_a_contended_lock()
+    {
+        var table = new ContentionTable(new FakeTimeProvider());
+        for (var number = 0; number <= ContentionTable.MaxLocks; number++)
+            table.Observe(new LockEvent(LockEventType.Granted, $"free:{number}", At: default, Waited: 0));
+
+        table.Observe(new LockEvent(LockEventType.Refused, LockName, At: default, Waited: 0));
+
+        var (_, locks, isComplete) = table.GetContended(_ => true);
+        locks.ShouldHaveSingleItem().Name.ShouldBe(LockName);
+        isComplete.ShouldBeTrue();
+    }
 }

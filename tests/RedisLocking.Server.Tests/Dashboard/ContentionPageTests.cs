@@ -1,13 +1,32 @@
 using Microsoft.Playwright;
+using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>Tests the dashboard page that lists contended locks.</summary>
 [Tier.System]
-public sealed class ContentionPageTests(DashboardBrowser browser)
+public sealed class ContentionPageTests(DashboardBrowser browser, RedisServerFixture redis)
 {
     private const string Address = "#/contention";
+
+    [Fact]
+    public async Task Uncontended_acquisitions_with_a_wait_time_are_not_listed()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync(redis.Server);
+        await service.AcquireAsync("nightly-import");
+        for (var attempt = 0; attempt < 200; attempt++)
+            await service.CauseConflictAsync("nightly-import");
+        for (var number = 0; number < 50; number++)
+            await service.ReleaseAsync(await service.AcquireAsync($"order:{number}", wait: "10s"));
+
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["nightly-import"]);
+            await Expect(page.Page.Locator("td[data-label=Rejected]")).ToHaveTextAsync("200");
+            await Expect(page.Page.Locator(".summary").First).ToContainTextAsync("1 lock,");
+        }, Address);
+    }
 
     [Fact]
     public async Task Contention_page_counts_the_waits_of_clients_that_disconnected()

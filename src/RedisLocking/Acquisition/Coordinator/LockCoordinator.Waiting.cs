@@ -184,7 +184,10 @@ internal partial class LockCoordinator : IWakeable
             _kind.OnPermitCountMismatch(Name);
         var hasJoinedQueue = joinsQueue && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
         if (hasJoinedQueue)
+        {
             Host.Metrics.RecordQueueLength(Kind, LockResults.Remote, reply.WaitersAhead);
+            Host.OnQueued?.Invoke(Name);
+        }
     }
 
     private Step ApplyPollReply_NeedsGate(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
