@@ -5,7 +5,7 @@ namespace RedisLocking.Server.Overview;
 
 /// <summary>
 /// Caches the names and holders of the held locks, so that searching and sorting don't call the store. Polls of the store and lock events update the index,
-/// so it can be briefly out of date. The locks that a search selects are therefore read again from the store, but the totals come from the index.
+/// so it can be briefly out of date. The locks that a search selects are therefore read again from the store, which also updates their entries.
 /// </summary>
 /// <remarks>The index is populated only while clients use it. It's lock-free, because events are reported while requests are being served.</remarks>
 internal sealed class LockIndex(TimeProvider time) : ILockObserver

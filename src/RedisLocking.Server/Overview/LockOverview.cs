@@ -1,3 +1,5 @@
+using RedisLocking.Scripting;
+
 namespace RedisLocking.Server.Overview;
 
 /// <summary>Finds locks in the index, and reads their current state from the store.</summary>
@@ -19,6 +21,11 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
             var areAllStillHeld = locks.Count == found.FirstLocks.Count;
             if (areAllStillHeld || attempt == MaxAttempts)
             {
+                // The reads have updated the index. Search again if that changed the totals, so that they agree with the returned locks.
+                var areTotalsCurrent = areAllStillHeld && locks.Select(info => info.Waiters).SequenceEqual(found.FirstLocks.Select(entry => entry.Waiters));
+                if (!areTotalsCurrent)
+                    found = index.Find(filter, order, maxCount);
+
                 // Sort again, because the current state can differ from the index.
                 var sorted = locks.OrderBy(info => IndexedLock.From(info, time.GetUtcNow()), order);
                 return (found, [.. sorted]);
@@ -26,31 +33,38 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
         }
     }
 
-    /// <summary>Returns the current state of the locks. Those that are free or can't be read are omitted, and removed from the index.</summary>
-    /// <exception cref="LockUnavailableException">None of the locks could be read.</exception>
+    /// <summary>Returns the current state of the locks, and updates the index with it. Locks that are free or have invalid data are omitted.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     private async Task<List<LockInfo>> ReadCurrentAsync(IReadOnlyList<IndexedLock> locks, CancellationToken cancellationToken)
     {
-        var reads = locks.Select(entry => administration.FindAsync(entry.Name, cancellationToken).AsTask()).ToList();
-        Task allReads = Task.WhenAll(reads);
-        await allReads.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var haveAllFailed = reads.Count > 0 && reads.TrueForAll(read => !read.IsCompletedSuccessfully);
-        if (haveAllFailed)
-            await reads[0]; // Rethrows the exception of the first read.
-
-        // A lock that can't be read, for example because another program wrote to its key, must not hide the others.
+        var infos = await Task.WhenAll(locks.Select(entry => FindValidAsync(entry.Name, cancellationToken)));
         var held = new List<LockInfo>();
-        foreach (var (entry, read) in locks.Zip(reads))
+        foreach (var (entry, info) in locks.Zip(infos))
         {
-            LockInfo? info = null;
-            if (read.IsCompletedSuccessfully)
-                info = await read;
-
-            if (info is not null)
-                held.Add(requests.IncludeLocalWaiters(info));
-            else
+            if (info is null)
+            {
                 index.Remove(entry.Name);
+                continue;
+            }
+
+            var current = requests.IncludeLocalWaiters(info);
+            index.Update(current);
+            held.Add(current);
         }
 
         return held;
+    }
+
+    private async Task<LockInfo?> FindValidAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await administration.FindAsync(name, cancellationToken);
+        }
+        catch (LockUnavailableException failure) when (failure.InnerException is StoreFailure { LockProblem: not null })
+        {
+            // Another program wrote to this lock's key, which must not hide the other locks.
+            return null;
+        }
     }
 }
