@@ -20,6 +20,10 @@ internal static class DashboardEndpoints
     // The browser revalidates each file and gets 304 if it's unchanged, so a page never mixes the files of two versions.
     private static Task SendAsync(HttpContext context, DashboardAsset asset)
     {
+        // The page's links are relative, so they would leave a base path that was requested without its trailing slash.
+        if (!context.Request.Path.HasValue)
+            return TypedResults.Redirect($"{context.Request.PathBase}/").ExecuteAsync(context);
+
         SecurityHeaders.Set(context.Response.Headers);
         context.Response.Headers.CacheControl = "no-cache";
         return TypedResults.Bytes(asset.Content, asset.ContentType, entityTag: asset.Tag).ExecuteAsync(context);
