@@ -142,6 +142,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
                 ("0199", "Order:0199", "order:0200"),
                 ("WORKER-3", "order:0200", "Order:0199"),
                 ("order:01", "Order:0199", "order:0200"),
+                (" order:0200 ", "order:0200", "Order:0199"),
             })
             {
                 await page.Search.FillAsync(text);

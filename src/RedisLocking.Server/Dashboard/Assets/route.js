@@ -20,7 +20,7 @@ export function currentRoute() {
   }
   const wanted = new URLSearchParams(query);
   const text = name => wanted.get(name) ?? "";
-  return { page: "locks", search: text("search"), prefix: text("prefix"), sort: text("sort") || defaultSort, isGrouped: text("by") === "group" };
+  return { page: "locks", search: text("search").trim(), prefix: text("prefix"), sort: text("sort") || defaultSort, isGrouped: text("by") === "group" };
 }
 
 export function listAddress({ search = "", prefix = "", sort = defaultSort, isGrouped = false }) {

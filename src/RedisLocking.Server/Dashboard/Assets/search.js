@@ -18,8 +18,9 @@ export function searchForm(route, changed) {
   let asked = "";
   function submit() {
     clearTimeout(timer);
-    if (input.value === asked) return;
-    asked = input.value;
+    const text = input.value.trim(); // A pasted name often ends with a space.
+    if (text === asked) return;
+    asked = text;
     changed({ search: asked });
   }
 
