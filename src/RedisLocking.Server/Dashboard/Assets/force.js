@@ -46,6 +46,7 @@ function openDialog(place, name, lock, finished) {
 
   let leases = null;
   let seen = lock;
+  let isSending = false;
   function show(next) {
     seen = next;
     const now = JSON.stringify(next.holders.map(holder => holder.leaseId));
@@ -60,24 +61,30 @@ function openDialog(place, name, lock, finished) {
     list.replaceChildren(
       ...next.holders.map(holder => make("li", { textContent: holderText(holder) })),
       ...(unnamed > 0 ? [make("li", { textContent: many(unnamed, "other") })] : []));
-    confirm.disabled = next.holderCount === 0;
+    updateButton();
+  }
+
+  function updateButton() {
+    confirm.disabled = isSending || seen.holderCount === 0;
   }
 
   cancel.addEventListener("click", () => element.close());
   element.addEventListener("close", () => element.remove());
   confirm.addEventListener("click", async () => {
-    confirm.disabled = true;
+    isSending = true;
+    updateButton();
     say(note, "");
     try {
       const forced = await forceRelease(name, seen.holders[0].leaseId); // A new holder keeps the lock.
       element.close();
       finished(`Force-released from ${forced.holders.map(holderText).join("; ")}. A resource that has seen token ${forced.token} rejects their later writes.`);
     } catch (problem) {
-      if (problem.status === 404) {
+      if (problem.status === 410) {
         element.close();
-        finished("The lock was no longer held. Nothing was changed.");
+        finished("The holder that you confirmed no longer holds the lock. Nothing was released.");
       } else {
-        confirm.disabled = false;
+        isSending = false;
+        updateButton();
         say(note, `${problem.isOutage ? "It is unknown whether the lock was released. " : "The lock was not released. "}${problem.message}`);
       }
     }
