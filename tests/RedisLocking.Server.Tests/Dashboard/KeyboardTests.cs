@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 [Tier.System]
 public sealed class KeyboardTests(DashboardBrowser browser)
 {
-    private static readonly string[] SortableColumns = ["Lock", "Holder", "Held for", "Waiting"];
+    private static readonly string[] SortableColumns = ["Lock", "Holder", "Age", "Waiting"];
 
     [Fact]
     public async Task Lock_can_be_found_and_force_released_with_the_keyboard()
@@ -67,7 +67,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await Expect(page.Page.GetByRole(AriaRole.Main)).ToBeVisibleAsync();
             await Expect(page.Page.GetByRole(AriaRole.Search)).ToBeVisibleAsync();
             await Expect(page.Link("Held locks")).ToHaveAttributeAsync("aria-current", "page");
-            await Expect(page.Locks.GetByRole(AriaRole.Columnheader)).ToHaveTextAsync(["Lock", "Holder", "Held for", "Expires in", "Waiting"]);
+            await Expect(page.Locks.GetByRole(AriaRole.Columnheader)).ToHaveTextAsync(["Lock", "Holder", "Age", "Expires in", "Waiting"]);
             await Expect(page.Locks.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync("order:42");
 
             await page.WaitUntilLiveAsync();

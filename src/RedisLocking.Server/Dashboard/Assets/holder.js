@@ -35,14 +35,22 @@ export function holderText(holder) {
   return notes.length === 0 ? owner : `${owner} (${notes.join("; ")})`;
 }
 
-export const ageNote = "“Held for” can span consecutive holders in one process, so a busy lock can look as old as one whose holder hangs.";
+export const ageNote = "For a .NET process, the age includes its wait for the lock, and can span consecutive holders in that process. "
+  + "A busy lock can therefore look as old as one whose holder hangs.";
 
-/** The time since the grant. */
-export function ageNodes(holder) {
-  if (holder.since === null) return [none];
+/** The time since a holder or waiter started. */
+export function ageNodes({ since }) {
+  if (since === null) return [none];
   const age = make("span");
-  countUp(age, holder.since);
+  countUp(age, since);
   return [age];
+}
+
+/** The age of a lease. Unless the lease is detached, the store only has the time when its process requested the lock. */
+export function holderAgeNodes(holder) {
+  const includesWait = holder.since !== null && !holder.detached;
+  if (!includesWait) return ageNodes(holder);
+  return [...ageNodes(holder), " ", make("span", { className: "line quiet", textContent: "incl. wait" })];
 }
 
 /** The remaining time, as text and as a bar. When it has ended, due gets the name of the lock. */

@@ -1,11 +1,11 @@
 // The holders of one lock as a table.
 import { make, say } from "./dom.js";
 import { many } from "./format.js";
-import { ageNodes, ageNote, lifetime, ownerNodes, placeNodes } from "./holder.js";
+import { ageNote, holderAgeNodes, lifetime, ownerNodes, placeNodes } from "./holder.js";
 import { nameNodes } from "./names.js";
 import { makeRow, makeTable } from "./table.js";
 
-const columns = [["Owner", "who-cell"], ["Process", "place"], ["Held for", "number"], ["Expires in", "number lifetime"], ["Lease", "lease"]];
+const columns = [["Owner", "who-cell"], ["Process", "place"], ["Age", "number"], ["Expires in", "number lifetime"], ["Lease", "lease"]];
 
 export function holdersTable(name) {
   const table = makeTable("Current holders", columns);
@@ -20,7 +20,7 @@ export function holdersTable(name) {
       shown = face;
       lives = holders.map(holder => lifetime(holder, name));
       table.body.replaceChildren(...holders.map((holder, index) => makeRow(table, [
-        ownerNodes(holder), placeNodes(holder), ageNodes(holder), lives[index].nodes, nameNodes(holder.leaseId),
+        ownerNodes(holder), placeNodes(holder), holderAgeNodes(holder), lives[index].nodes, nameNodes(holder.leaseId),
       ])));
     } else {
       holders.forEach((holder, index) => lives[index].update(holder));

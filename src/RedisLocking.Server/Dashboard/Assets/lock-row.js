@@ -1,13 +1,14 @@
 // The row of a lock in the list. It is changed in place, so it keeps the focus and the selection.
 import { make, say } from "./dom.js";
 import { many, number } from "./format.js";
-import { ageNodes, badge, lifetime, ownerNodes, placeNodes } from "./holder.js";
+import { badge, holderAgeNodes, lifetime, ownerNodes, placeNodes } from "./holder.js";
 import { nameNodes } from "./names.js";
 import { lockAddress } from "./route.js";
 import { makeRow } from "./table.js";
 
 export const lockColumns = [
-  ["Lock", "name", "name"], ["Holder", "holder", "holder"], ["Held for", "number", "age"], ["Expires in", "number lifetime"], ["Waiting", "number waiting", "waiters"],
+  ["Lock", "name", "name"], ["Holder", "holder", "holder"], ["Age", "number", "age"], ["Expires in", "number lifetime"],
+  ["Waiting", "number waiting", "waiters"],
 ];
 
 const kinds = { readWrite: "reader-writer", semaphore: "semaphore", election: "election" };
@@ -26,7 +27,7 @@ export function makeLockRow(table, lock) {
       shown = face;
       nameCell.replaceChildren(link, ...(next.type in kinds ? [" ", badge(kinds[next.type])] : []));
       holderCell.replaceChildren(...holders(next, first));
-      ageCell.replaceChildren(...(first === null ? [] : ageNodes(first)));
+      ageCell.replaceChildren(...(first === null ? [] : holderAgeNodes(first)));
       life = first && lifetime(first, next.name);
       lifeCell.replaceChildren(...(life?.nodes ?? []));
     } else if (first !== null) {
