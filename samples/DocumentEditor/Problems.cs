@@ -8,6 +8,12 @@ public static class Problems
     public static ProblemHttpResult LockedByAnotherUser(string? editor) => Problem(StatusCodes.Status409Conflict,
         "Another user is editing", $"{editor ?? "Another user"} is editing this document.");
 
+    /// <summary>Creates the response for a user whose previous edit is open in another window, or was started by a request whose response was lost.</summary>
+    public static ProblemHttpResult LockedBySameUser(int expiresInSeconds) => Problem(StatusCodes.Status409Conflict,
+        "You are already editing",
+        "You have already started an edit of this document. If it's open in another window, continue there. "
+        + $"Otherwise, it expires within {expiresInSeconds} s, and you can then try again.");
+
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditLost() => Problem(StatusCodes.Status410Gone,
         "You are no longer editing",

@@ -29,6 +29,8 @@ public static class EditingEndpoints
         if (lease is null)
         {
             var editor = await editors.FindAsync(id, ct);
+            if (editor is not null && editor.Name == user.Identity?.Name)
+                return Problems.LockedBySameUser(editor.ExpiresInSeconds);
             return Problems.LockedByAnotherUser(editor?.Name);
         }
 

@@ -47,7 +47,7 @@ export const delay = milliseconds => new Promise(resolve => setTimeout(resolve, 
 /** Returns a text such as "being edited by ann, for 3 minutes", or an empty string if the document is free. */
 export function editedBy(editor, me) {
   if (!editor) return "";
-  const who = editor.name === null ? "another user" : editor.name === me ? `${editor.name} (you, in another window)` : editor.name;
+  const who = editor.name === null ? "another user" : editor.name === me ? `${editor.name} (you)` : editor.name;
   return `being edited by ${who}, ${duration(editor.seconds)}`;
 }
 

@@ -39,6 +39,7 @@ function render() {
 
   page.editing.hidden = edit === null;
   page.reading.hidden = isEditing() || stored === null;
+  renderSaveButtons();
   page["take-over"].hidden = !account.user?.isAdministrator || otherEditor === null;
   setText(page.cancel, isEditing() ? "Cancel" : "Close");
   setText(page.edit, edit === null ? "Edit" : "Edit again");
@@ -50,6 +51,13 @@ function render() {
   setText(page.title, stored.title);
   setText(page.stored, stored.text);
   setText(page["saved-by"], stored.savedBy === null ? "" : `Saved by ${stored.savedBy}.`);
+}
+
+// An edit that is over can't be saved. If one of the buttons has the focus, it moves to the text, which the user might want to copy.
+function renderSaveButtons() {
+  const buttons = [page.save, page["save-and-close"]];
+  if (!isEditing() && buttons.includes(document.activeElement)) page.draft.focus();
+  for (const button of buttons) button.hidden = !isEditing();
 }
 
 function describeEdit() {
@@ -125,9 +133,11 @@ async function startEdit(action) {
 
 /** Returns whether the text was saved. */
 async function save() {
-  if (edit === null) return false;
+  if (!isEditing()) return false;
   const response = await edit.save(page.draft.value);
-  if (!response.ok) showFailure(response);
+
+  // If the edit is over, the banner already shows why.
+  if (!response.ok && isEditing()) showFailure(response);
   return response.ok;
 }
 

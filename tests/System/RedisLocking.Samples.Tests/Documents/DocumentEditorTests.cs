@@ -72,7 +72,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         (await root.SaveAsync()).ShouldBe(204);
 
         await Expect(ann.Banner).ToContainTextAsync("You are no longer editing");
-        (await ann.SaveAsync()).ShouldBe(410);
+        await Expect(ann.Page.Locator("button.main:visible")).ToHaveTextAsync(["Edit again"]);
         await Expect(ann.Banner).ToContainTextAsync("Further changes aren't saved. What you typed is still on this page.");
         await Expect(ann.Draft).ToHaveValueAsync("what Ann typed");
         await Expect(ann.Stored).ToHaveTextAsync("what the administrator typed");

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -6,7 +7,7 @@ namespace RedisLocking.Samples.Tests.Documents;
 /// <summary>Tests that the document page reports its true state, and never discards text without asking.</summary>
 [Collection(nameof(RealHeartbeats))]
 [Extended]
-public sealed class EditorStatusTests(EditorSite site) : IClassFixture<EditorSite>
+public sealed partial class EditorStatusTests(EditorSite site) : IClassFixture<EditorSite>
 {
     private const string Unsaved = "You have unsaved changes.";
 
@@ -114,8 +115,52 @@ public sealed class EditorStatusTests(EditorSite site) : IClassFixture<EditorSit
         await ann.Page.GetByLabel("Your name").FillAsync("ann");
         await ann.ClickAsync("Sign in");
         await Expect(ann.FindButton("Sign out")).ToBeVisibleAsync();
+        await Expect(ann.Banner).ToHaveTextAsync(
+            "You are no longer editing this document, because you were signed out. What you typed is still on this page.");
+        await Expect(ann.FindButton("Save")).ToBeHiddenAsync();
         await ann.ClickAsync("Edit again");
         await Expect(ann.KeptText).ToHaveTextAsync("first");
+    }
+
+    [Fact]
+    public async Task Retry_after_a_lost_response_to_Edit_shows_how_long_to_wait()
+    {
+        var document = await site.Database.AddAsync("some text");
+        await using var ann = await site.OpenAsync(site.A, "ann", document);
+        await ann.Page.RouteAsync("**/edit", async route =>
+        {
+            await route.FetchAsync();
+            await route.AbortAsync();
+        });
+        await ann.ClickAsync("Edit");
+        await Expect(ann.Banner).ToContainTextAsync("Try again in a moment.");
+        await ann.Page.UnrouteAllAsync();
+
+        await ann.ClickAsync("Edit");
+
+        await Expect(ann.Banner).ToContainTextAsync(ExpirationAdvice());
+        await Expect(ann.Banner).ToBeEmptyAsync(); // The first edit has expired.
+        await ann.EditAsync();
+    }
+
+    [Fact]
+    public async Task Longest_user_name_fits_a_phone_screen()
+    {
+        var name = new string('W', 60);
+        var document = await site.Database.AddAsync("some text");
+        await using var editor = await site.OpenAsync(site.A, name, document);
+        await using var bob = await site.OpenAsync(site.B, "bob", document);
+        await editor.EditAsync();
+        await bob.ClickAsync("Edit");
+        await Expect(bob.Banner).ToContainTextAsync(name);
+        var list = await editor.OpenListTabAsync();
+        await Expect(list.Locator("#documents")).ToContainTextAsync(name);
+
+        foreach (var page in new[] { editor.Page, bob.Page, list })
+        {
+            await page.SetViewportSizeAsync(320, 700);
+            (await page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth")).ShouldBe(0, page.Url);
+        }
     }
 
     [Fact]
@@ -161,6 +206,9 @@ public sealed class EditorStatusTests(EditorSite site) : IClassFixture<EditorSit
         await Expect(bob.Banner).ToHaveTextAsync("This document doesn't exist.");
         await Expect(bob.FindButton("Edit")).ToBeHiddenAsync();
     }
+
+    [GeneratedRegex("it expires within [1-9] s, and you can then try again", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex ExpirationAdvice();
 
     private async Task<EditorPage> StartEditAsync(int document, string text)
     {
