@@ -4,20 +4,21 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Contention;
 
-/// <summary>Maps <c>/v1/contention</c>, which reports the locks that callers wait for.</summary>
+/// <summary>Maps <c>/v1/contention</c>, which reports the locks for which callers were rejected or had to wait.</summary>
 internal static class ContentionEndpoints
 {
     private const int MaxLocks = 50;
 
     public static void MapContention(this IEndpointRouteBuilder routes) =>
         routes.MapGet("/contention", GetContentionAsync).WithName("getContention").WithTags("Operators").RequireAuthorization(Scopes.Read)
-            .WithSummary("Returns the locks with the longest waits.")
+            .WithSummary("Returns the locks for which the most requests were rejected or had to wait.")
             .Produces<ContentionAnswer>().ProducesProblems();
 
     private static async Task<IResult> GetContentionAsync(
         HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
     {
         await survey.RefreshAsync(context.RequestAborted);
+        var waitersReadAt = survey.WaitersReadAt;
         var waiterCounts = index.WaiterCounts;
         var (since, contended, isComplete) = contention.GetContended(Includes);
         var statisticsByName = contended.ToDictionary(statistics => statistics.Name, StringComparer.Ordinal);
@@ -29,7 +30,7 @@ internal static class ContentionEndpoints
         // Locks with current waiters come first, even if none of these waits has completed yet.
         var names = namesWithWaiters.Union(contended.Select(statistics => statistics.Name), StringComparer.Ordinal).ToList();
         var locks = names.Take(MaxLocks).Select(name => CreateResponse(name, statisticsByName.GetValueOrDefault(name), waiterCounts.GetValueOrDefault(name)));
-        return TypedResults.Ok(new ContentionAnswer(since, [.. locks]) { Count = names.Count, IsComplete = isComplete });
+        return TypedResults.Ok(new ContentionAnswer(since, [.. locks]) { Count = names.Count, IsComplete = isComplete, WaitersReadAt = waitersReadAt });
 
         bool Includes(string name)
         {
@@ -48,16 +49,19 @@ internal static class ContentionEndpoints
     }
 }
 
-/// <summary>The locks with the longest waits.</summary>
+/// <summary>The most contended locks.</summary>
 /// <param name="Since">The start of the measurement period, which is five to ten minutes ago.</param>
-/// <param name="Locks">The locks with current waiters, followed by the locks with the longest total wait. At most 50.</param>
+/// <param name="Locks">The locks with current waiters, followed by the locks with the most rejections and waits. At most 50.</param>
 internal sealed record ContentionAnswer(DateTimeOffset Since, IReadOnlyList<ContendedAnswer> Locks)
 {
     /// <summary>The number of contended locks, including those that aren't returned.</summary>
     public int Count { get; init; }
 
-    /// <summary>Whether the statistics cover all requested locks. It's false if 10,000 or more locks were requested in five minutes.</summary>
+    /// <summary>Whether the statistics cover all contended locks. It's false if 10,000 or more locks were contended in five minutes.</summary>
     public bool IsComplete { get; init; }
+
+    /// <summary>The time when the current waiters were last read from the store, or null during the first read.</summary>
+    public DateTimeOffset? WaitersReadAt { get; init; }
 }
 
 /// <summary>The wait statistics of one lock.</summary>

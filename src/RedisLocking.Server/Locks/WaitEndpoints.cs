@@ -19,12 +19,12 @@ internal static class WaitEndpoints
 
     private static async Task<IResult> ListAsync(HttpContext context, WaitCache cache, string? prefix = null)
     {
-        var waits = await cache.ReadAsync(context.RequestAborted);
+        var (waits, readAt) = await cache.ReadAsync(context.RequestAborted);
         var visible = waits
             .Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal))
             .Where(wait => context.User.CanAccess(wait.Name.Value))
             .Select(wait => CreateResponse(wait, context.User));
-        return TypedResults.Ok(new WaitsAnswer([.. visible]) { IsComplete = waits.Count < ILockAdministration.MaxPageSize });
+        return TypedResults.Ok(new WaitsAnswer([.. visible]) { IsComplete = waits.Count < ILockAdministration.MaxPageSize, ReadAt = readAt });
     }
 
     private static WaitAnswer CreateResponse(LockWait wait, ClaimsPrincipal caller) => new(

@@ -6,6 +6,9 @@ internal sealed record WaitsAnswer(IReadOnlyList<WaitAnswer> Waits)
 {
     /// <summary>Whether all waits in the store were considered. It's false if the limit of 1,000 was reached.</summary>
     public bool IsComplete { get; init; }
+
+    /// <summary>The time when the waits were read from the store.</summary>
+    public DateTimeOffset ReadAt { get; init; }
 }
 
 /// <summary>A caller that waits for a lock while it holds others.</summary>

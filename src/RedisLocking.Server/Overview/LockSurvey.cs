@@ -45,6 +45,9 @@ internal sealed class LockSurvey : IDisposable
         _waiterPoll = new SharedOperation(ReadLocksWithWaitersAsync, MinWaiterPollInterval, time);
     }
 
+    /// <summary>Gets the start time of the last finished poll of the locks that have waiters, or null if none has finished.</summary>
+    public DateTimeOffset? WaitersReadAt => _waiterPoll.ResultTime;
+
     /// <summary>Polls all locks, unless they were polled recently.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public Task PollAsync() => _fullPoll.EnsureFreshAsync();

@@ -12,6 +12,17 @@ internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, Tim
     private Task? _lastRun;
     private long _completedAt;
     private TimeSpan _cooldown;
+    private DateTimeOffset? _resultTime;
+
+    /// <summary>Gets the time when the last successful run started, or null if no run has succeeded.</summary>
+    public DateTimeOffset? ResultTime
+    {
+        get
+        {
+            lock (_gate)
+                return _resultTime;
+        }
+    }
 
     /// <summary>Runs the operation unless it's running or has succeeded recently. After a failure, the next call runs it again.</summary>
     /// <param name="isUrgent">Whether to run the operation even if it has succeeded recently.</param>
@@ -29,11 +40,13 @@ internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, Tim
 
     private async Task RunAsync()
     {
+        var startTime = time.GetUtcNow();
         var startedAt = time.GetTimestamp();
         await work();
         var cooldown = time.GetElapsedTime(startedAt) * CooldownFactor;
         lock (_gate)
         {
+            _resultTime = startTime;
             _completedAt = time.GetTimestamp();
             _cooldown = cooldown > minCooldown ? cooldown : minCooldown;
         }

@@ -14,12 +14,13 @@ internal sealed class WaitCache
     public WaitCache(ILockAdministration administration, TimeProvider time) =>
         _reads = new SharedOperation(() => RefreshAsync(administration), MinReadInterval, time);
 
-    /// <summary>Returns the waits, from a recent or a new read.</summary>
+    /// <summary>Returns the waits from a recent or a new read, and the time of that read.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
-    public async Task<IReadOnlyList<LockWait>> ReadAsync(CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<LockWait> Waits, DateTimeOffset ReadAt)> ReadAsync(CancellationToken cancellationToken)
     {
         await _reads.EnsureFreshAsync().WaitAsync(cancellationToken);
-        return _waits;
+        var readAt = _reads.ResultTime!.Value;
+        return (_waits, readAt);
     }
 
     private async Task RefreshAsync(ILockAdministration administration) => _waits = await administration.ListWaitsAsync(CancellationToken.None);

@@ -39,6 +39,11 @@ internal sealed class DashboardPage
 
     public ILocator ErrorBanner => Page.Locator("#trouble");
 
+    public ILocator LiveStatus => Page.Locator(".live");
+
+    /// <summary>Gets the sentence with the time at which the page's data was read.</summary>
+    public ILocator ReadTime => Page.Locator(".read-time");
+
     public ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
 
     public ILocator ForceRelease => Button("Force-release…");
@@ -59,7 +64,7 @@ internal sealed class DashboardPage
     public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 
     /// <summary>Waits until the page receives live updates.</summary>
-    public Task WaitUntilLiveAsync() => Assertions.Expect(Page.Locator(".live")).ToHaveTextAsync("live");
+    public Task WaitUntilLiveAsync() => Assertions.Expect(LiveStatus).ToHaveTextAsync("live");
 
     public async Task SignInAsync(string key)
     {

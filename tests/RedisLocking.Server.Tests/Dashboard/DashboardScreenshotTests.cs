@@ -16,7 +16,7 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
     private const int MaxBytes = 150 * 1024;
 
     // The header needs this width to fit on one line. The screenshot extends beyond the height to include the whole page.
-    private static readonly ViewportSize Viewport = new() { Width = 1280, Height = 640 };
+    private static readonly ViewportSize Viewport = new() { Width = 1320, Height = 640 };
 
     [Theory]
     [InlineData("dashboard-light.png", "")]

@@ -47,6 +47,17 @@ internal sealed class DashboardService : IAsyncDisposable
     public static async Task<DashboardService> StartAnonymousAsync(RedisServer redis, params string[] settings) =>
         new(await TestService.StartAsync(redis, settings), key: null);
 
+    /// <summary>Starts a service on Redis without API keys, whose scans of the store have a cooldown that never expires.</summary>
+    public static async Task<DashboardService> StartWithEndlessCooldownAsync(string connectionString, params string[] settings)
+    {
+        string[] allSettings = [$"Redis:ConnectionString={connectionString}", .. TestService.LongDeadlines, .. settings];
+        return new(await TestService.StartAsync("Development", allSettings, EndlessCooldownClock.Register), key: null);
+    }
+
+    /// <summary>Starts a service on a Cluster without API keys.</summary>
+    public static async Task<DashboardService> StartAnonymousAsync(RedisCluster cluster, params string[] settings) =>
+        new(await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", .. TestService.LongDeadlines, .. settings]), key: null);
+
     /// <summary>Starts an in-memory service with the three API keys and additional settings.</summary>
     public static async Task<DashboardService> StartWithKeysAsync(params string[] settings) =>
         new(await TestService.StartAsync("Production", [.. Keys, .. settings]), AdminKey);
@@ -68,9 +79,9 @@ internal sealed class DashboardService : IAsyncDisposable
     public async Task CauseConflictAsync(string name) => (await Http.PostAsync(GetLockPath(name))).Status.ShouldBe(HttpStatusCode.Conflict);
 
     /// <summary>Sends a request that waits for a held lock, and waits until the service has the expected number of waiters.</summary>
-    public async Task<WaitingRequest> StartWaitingAsync(string name, string owner, int expectedWaiters)
+    public async Task<WaitingRequest> StartWaitingAsync(string name, string owner, int expectedWaiters, string? mode = null)
     {
-        var request = new WaitingRequest(Http, GetLockPath(name), owner);
+        var request = new WaitingRequest(Http, GetLockPath(name), owner, mode);
         await Eventually.BecomesTrueAsync(
             async () => (await Http.GetAsync(GetLockPath(name))).Json.GetProperty("waiters").GetInt32() == expectedWaiters, $"{owner} waits");
         return request;

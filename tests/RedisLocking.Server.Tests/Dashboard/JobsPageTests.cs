@@ -103,6 +103,23 @@ public sealed class JobsPageTests(DashboardBrowser browser)
     }
 
     [Fact]
+    public async Task Note_about_a_requested_retry_reports_that_the_retry_failed()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        await FailedJob.CreateAsync(service.Locks, "export");
+        await browser.VisitAsync(service, async page =>
+        {
+            await page.Button("Retry export").ClickAsync();
+            await Expect(page.Page.Locator("main .result")).ToContainTextAsync("within about a minute");
+
+            await FailedJob.CreateAsync(service.Locks, "export"); // Runs the allowed attempt, which also fails.
+
+            await Expect(page.Page.Locator("main .result")).ToHaveTextAsync("The retry of export failed.");
+            await Expect(page.Button("Retry export")).ToBeVisibleAsync();
+        }, "#/jobs");
+    }
+
+    [Fact]
     public async Task Jobs_page_escapes_markup_fits_a_phone_screen_and_offers_no_retry_to_a_reader()
     {
         const string markup = "<img src=x>";

@@ -92,6 +92,77 @@ public sealed class LockPageTests(DashboardBrowser browser)
     }
 
     [Fact]
+    public async Task Force_release_that_arrives_after_a_change_of_holder_releases_nothing_and_closes_the_dialog()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        var lease = await service.AcquireAsync(Name, owner: "job-7");
+        await browser.VisitAsync(service, async page =>
+        {
+            var delayed = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+            await page.Page.RouteAsync(url => url.Contains("?lease=", StringComparison.Ordinal), route => delayed.SetResult(route));
+            await page.ForceRelease.ClickAsync();
+            await page.Button("Force-release").ClickAsync();
+            var request = await delayed.Task.WithTestTimeout();
+
+            await service.ReleaseAsync(lease);
+            await service.AcquireAsync(Name, owner: "job-8");
+            await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-8 (detached)");
+            await Expect(page.Button("Force-release")).ToBeDisabledAsync();
+            await request.ContinueAsync();
+
+            await Expect(page.Dialog).ToHaveCountAsync(0);
+            await Expect(page.Page.GetByRole(AriaRole.Status))
+                .ToHaveTextAsync("The holder that you confirmed no longer holds the lock. Nothing was released.");
+            await Expect(page.Holders).ToContainTextAsync("job-8");
+        }, DashboardPage.GetLockAddress(Name));
+    }
+
+    [Fact]
+    public async Task Waiter_count_agrees_with_the_rows_when_readers_wait_behind_writers()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis);
+        await service.AcquireAsync(Name, mode: "write");
+        await browser.VisitAsync(service, async page =>
+        {
+            List<WaitingRequest> requests = [];
+            for (var count = 1; count <= 22; count++)
+                requests.Add(await service.StartWaitingAsync(Name, $"client-{count}", count, mode: count <= 2 ? "write" : "read"));
+
+            await Expect(page.State).ToHaveTextAsync("Held; 22 waiters.");
+            await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Waiters in queue order" }).GetByRole(AriaRole.Rowheader)).ToHaveCountAsync(22);
+            await page.Link("Contention").ClickAsync();
+            await Expect(page.Page.Locator("td[data-label=Waiting]")).ToHaveTextAsync("22");
+            (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks")[0].GetProperty("waiters").GetInt32().ShouldBe(22);
+
+            foreach (var request in requests)
+                await request.DisposeAsync();
+        }, DashboardPage.GetLockAddress(Name));
+    }
+
+    [Fact]
+    public async Task Age_is_labeled_as_including_the_wait_only_for_a_lease_of_a_process()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis);
+        var first = await service.AcquireAsync(Name);
+        var waiting = service.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
+        await browser.VisitAsync(service, async page =>
+        {
+            var age = page.Page.Locator("td[data-label=Age]");
+            await Expect(page.State).ToHaveTextAsync("Held; 1 waiter.");
+            (await age.InnerTextAsync()).ShouldNotContain("wait");
+
+            await service.ReleaseAsync(first);
+            await using var lease = await waiting.WithTestTimeout();
+
+            await Expect(age).ToContainTextAsync("incl. wait");
+            await page.Link("Held locks").ClickAsync();
+            await Expect(page.Row(Name)).ToContainTextAsync("incl. wait");
+        }, DashboardPage.GetLockAddress(Name));
+    }
+
+    [Fact]
     public async Task History_shows_who_force_released_a_lock_and_its_previous_holder()
     {
         await using var service = await DashboardService.StartWithKeysAsync();

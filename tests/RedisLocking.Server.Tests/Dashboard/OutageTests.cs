@@ -24,7 +24,7 @@ public sealed class OutageTests(DashboardBrowser browser)
             {
                 await Expect(page.ErrorBanner).ToContainTextAsync("The service cannot read the locks");
                 await Expect(page.ErrorBanner).ToContainTextAsync("The data is out of date");
-                await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");
+                await Expect(page.LiveStatus).ToHaveTextAsync("not live");
                 await Expect(page.Row("order:1")).ToBeVisibleAsync();
             }
             finally
@@ -78,35 +78,6 @@ public sealed class OutageTests(DashboardBrowser browser)
 
             await page.Page.Context.SetOfflineAsync(false);
             await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["order:7"]);
-        });
-    }
-
-    [Fact]
-    public async Task Jobs_page_detects_an_outage_between_scans_and_shows_the_time_of_the_last_scan()
-    {
-        await using var redis = await RedisServer.StartAsync();
-        await using var service = await DashboardService.StartAnonymousAsync(redis, TestService.ShortDeadline);
-        await browser.VisitAsync(service, async page =>
-        {
-            // A slow scan causes the longest pause, as in a large database.
-            var scanCount = 0;
-            await page.Page.RouteAsync("**/v1/jobs?size=1000", async route =>
-            {
-                if (Interlocked.Increment(ref scanCount) == 1)
-                    await Task.Delay(TimeSpan.FromSeconds(3));
-                await route.ContinueAsync();
-            });
-            await page.Link("Jobs").ClickAsync();
-            var summary = page.Page.Locator(".summary");
-            await Expect(summary).ToContainTextAsync("0 overdue. Read at");
-            var readAt = (await summary.InnerTextAsync()).Split("Read at ")[1].Split(". Times")[0];
-            for (var check = 0; check < 2; check++)
-                await page.Page.WaitForRequestFinishedAsync(new() { Predicate = request => request.Url.EndsWith("/jobs?size=1", StringComparison.Ordinal) });
-
-            await redis.KillAsync();
-
-            await Expect(page.ErrorBanner).ToContainTextAsync($"It was read at {readAt}.");
-            await Expect(page.Page.Locator(".live")).ToHaveTextAsync("not live");
         });
     }
 

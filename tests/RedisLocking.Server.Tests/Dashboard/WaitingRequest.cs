@@ -8,8 +8,8 @@ internal sealed class WaitingRequest : IAsyncDisposable
     private readonly CancellationTokenSource _disconnect = new();
     private readonly Task _response;
 
-    public WaitingRequest(ServiceClient http, string path, string owner) =>
-        _response = http.SendAsync(HttpMethod.Post, path, new { owner, wait = "55s" }, cancellationToken: _disconnect.Token);
+    public WaitingRequest(ServiceClient http, string path, string owner, string? mode) =>
+        _response = http.SendAsync(HttpMethod.Post, path, new { owner, mode, wait = "55s" }, cancellationToken: _disconnect.Token);
 
     public async Task DisconnectAsync()
     {

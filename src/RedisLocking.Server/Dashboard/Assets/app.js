@@ -16,14 +16,14 @@ async function begin() {
     open(await readService());
   } catch (problem) {
     if (problem.status === 401) return askForKey(session.key === null ? "" : "The API key is not valid.");
-    trouble.is(problem);
+    trouble.show(problem);
     setTimeout(begin, tryAgain);
   }
 }
 
 function open(service) {
   const signOut = () => askForKey("");
-  trouble.over(null);
+  trouble.show(null);
   showService(service, signOut);
   closeFrame = openFrame(service, () => askForKey("The API key is no longer valid."), current => {
     if (JSON.stringify(current.caller) === JSON.stringify(service.caller)) return showService(current, signOut);
@@ -38,7 +38,7 @@ function askForKey(sentence) {
   session.key = null;
   closeFrame?.();
   closeFrame = null;
-  trouble.over(null);
+  trouble.show(null);
   hideService();
   const page = openSignIn(sentence, service => {
     open(service);

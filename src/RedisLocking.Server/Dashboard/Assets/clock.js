@@ -1,7 +1,9 @@
 // Updates ages and remaining times once a second, without asking the service.
-import { duration } from "./format.js";
+import { say } from "./dom.js";
+import { duration, time } from "./format.js";
 
 const usualTtl = 30;
+const minShownAgeSeconds = 5; // Data that is younger is as current as the page's refresh can make it.
 let offset = 0; // How far the server's clock is ahead of this one, in milliseconds.
 
 /** Reads the server's time from a Date header. The header has whole seconds, so a smaller difference is ignored. */
@@ -10,6 +12,16 @@ export function heardServerTime(header) {
   if (Number.isNaN(heard)) return;
   const ahead = heard + 500 - Date.now();
   offset = Math.abs(ahead) < 1_500 ? 0 : ahead;
+}
+
+/** Converts a timestamp of the service to a Date on this clock. Returns null if there is no timestamp. */
+export const toLocalTime = timestamp => (timestamp ? new Date(Date.parse(timestamp) - offset) : null);
+
+/** Shows when the page's data was read, and its age if it's old. Shows nothing if the Date is null. */
+export function showReadTime(element, readAt) {
+  if (readAt === null) delete element.dataset.readAt;
+  else element.dataset.readAt = readAt.getTime();
+  say(element, readAt === null ? "" : describeReadTime(readAt));
 }
 
 /** Shows the time since a moment of the server's clock. */
@@ -32,6 +44,8 @@ export function countDown(element, bar, seconds, since) {
 /** Updates the times until the returned function is called. Calls due(element) once when a remaining time has ended. */
 export function startClock(isStanding, due) {
   const timer = setInterval(() => {
+    // The data continues to age while the other times are stopped.
+    for (const element of document.querySelectorAll("[data-read-at]")) showReadTime(element, new Date(Number(element.dataset.readAt)));
     if (isStanding()) return;
     for (const element of document.querySelectorAll("[data-since]")) showAge(element);
     for (const element of document.querySelectorAll("[data-until]")) {
@@ -44,7 +58,13 @@ export function startClock(isStanding, due) {
 }
 
 /** Seconds since a moment of the server's clock. */
-export const ageOf = moment => (Date.now() + offset - moment) / 1_000;
+const ageOf = moment => (Date.now() + offset - moment) / 1_000;
+
+function describeReadTime(readAt) {
+  const ageSeconds = (Date.now() - readAt) / 1_000;
+  const age = ageSeconds < minShownAgeSeconds ? "" : `, ${duration(ageSeconds)} ago`;
+  return `Read at ${time(readAt)}${age}.`;
+}
 
 function showAge(element) {
   element.textContent = duration(ageOf(element.dataset.since));

@@ -1,11 +1,13 @@
-// The page of the locks with the most waiters.
+// The page of the locks for which callers were rejected or had to wait.
 import { readContention } from "./api.js";
 import { gatherChanges } from "./changes.js";
+import { toLocalTime } from "./clock.js";
 import { accessClause, coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { many, none, number, percentile, time } from "./format.js";
 import { nameNodes } from "./names.js";
 import { lockAddress } from "./route.js";
+import { makeSummary } from "./summary.js";
 import { arrange, makeRow, makeTable } from "./table.js";
 
 const columns = [
@@ -17,7 +19,7 @@ const pause = 2_000; // A busy service sends events all the time.
 
 export function openContention(route, { prefixes, refresh }) {
   const table = makeTable("Most contended locks", columns, sortBy);
-  const summary = make("p", { className: "summary quiet" });
+  const summary = makeSummary();
   const note = make("p", {
     className: "empty",
     hidden: true,
@@ -25,8 +27,8 @@ export function openContention(route, { prefixes, refresh }) {
   });
   const scope = make("p", {
     className: "summary quiet",
-    textContent: "The Waiting column includes applications that use the .NET library. The other columns cover only requests to the service. "
-      + "A wait is canceled if its client disconnects. Times are rounded down.",
+    textContent: "The Waiting column comes from the last scan of the store, and includes applications that use the .NET library. "
+      + "The other columns cover only requests to the service. A wait is canceled if its client disconnects. Times are rounded down.",
   });
   const rows = new Map();
   const changed = gatherChanges(refresh, pause);
@@ -39,7 +41,9 @@ export function openContention(route, { prefixes, refresh }) {
     show();
     table.element.hidden = locks.length === 0;
     note.hidden = locks.length > 0;
-    say(summary, summarize(answer));
+    const readAt = toLocalTime(answer.waitersReadAt);
+    summary.show(summarize(answer), readAt);
+    return readAt;
   }
 
   function sortBy(next) {
@@ -78,15 +82,15 @@ export function openContention(route, { prefixes, refresh }) {
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: "Contention" })),
-    summary, scope, coverageNote(prefixes), table.element, note);
+    summary.element, scope, coverageNote(prefixes), table.element, note);
   return { element, title: "Contention", prefix: "", read, due() {}, heard: event => changed(event.name) };
 }
 
-function summarize({ locks, since, count = locks.length, isComplete = true }) {
+function summarize({ locks, since, count = locks.length, isComplete = true, waitersReadAt }) {
   const sentences = [`${many(count, "lock")}, as observed by this service instance since ${time(new Date(since))}.`];
   if (count > locks.length) sentences.push(`Only the ${number(locks.length)} most contended are shown.`);
-  if (!isComplete) sentences.push("More locks were requested than this service instance can track, so some might be missing.");
-  sentences.push(`Read at ${time(new Date())}.`);
+  if (!isComplete) sentences.push("More locks were contended than this service instance can track, so some might be missing.");
+  if (waitersReadAt === null) sentences.push("Waiters are missing, because the store is still being scanned.");
   return sentences.join(" ");
 }
 

@@ -4,8 +4,9 @@ import { readService } from "./api.js";
 import { startClock } from "./clock.js";
 import { openContention } from "./contention.js";
 import { follow } from "./events.js";
-import { markPage, showLive } from "./header.js";
+import { markPage } from "./header.js";
 import { openJobs } from "./jobs.js";
+import { Liveness } from "./liveness.js";
 import { openLock } from "./lock.js";
 import { openLocks } from "./locks.js";
 import { keepFresh } from "./refresh.js";
@@ -16,22 +17,21 @@ import { openWaits } from "./waits.js";
 
 const main = document.getElementById("main");
 const openers = { locks: openLocks, lock: openLock, contention: openContention, waits: openWaits, jobs: openJobs };
-const serviceIntervalMilliseconds = 5_000;
+const serviceIntervalMilliseconds = 2_000;
 
 /**
  * Shows the page that the address names, until it is closed. Calls refused(problem) if the service no longer accepts the key, and
- * onServiceRead(service) with each new description of the service. A page's read() can return the time of its data, if that isn't now.
+ * onServiceRead(service) with each new description of the service. A page's read() returns the time of its data, or null if it's current.
  */
 export function openFrame(service, refused, onServiceRead) {
   const { prefixes } = service.caller;
   const isAdministrator = service.caller.scopes.includes("admin");
+  const liveness = new Liveness();
   let page = null;
   let route = null;
   let fresh = null;
   let serviceRefresh = null;
   let unfollow = null;
-  let isConnected = false; // To the events of the service.
-  let isAnswered = false; // Whether Redis answered the last request.
 
   function go() {
     const next = currentRoute();
@@ -40,7 +40,7 @@ export function openFrame(service, refused, onServiceRead) {
     pause();
     announceNothing();
     route = next;
-    trouble.forget();
+    trouble.setReadTime(null);
     page = openers[route.page](route, { isAdministrator, prefixes, refresh: () => fresh?.now(), follow: prefix => listen(prefix) });
     main.replaceChildren(page.element);
     document.title = `${page.title} · RedisLocking`;
@@ -53,14 +53,10 @@ export function openFrame(service, refused, onServiceRead) {
 
   function resume() {
     if (fresh !== null || document.visibilityState === "hidden") return;
-    isAnswered = false;
+    liveness.restart();
     listen(page.prefix);
-    fresh = keepFresh(page.read, ended);
-
-    // A failure is ignored here, because the page's read reports it.
-    serviceRefresh = keepFresh(signal => readService(session.key, signal), (problem, current) => {
-      if (problem === null) onServiceRead(current);
-    }, serviceIntervalMilliseconds);
+    fresh = keepFresh(page.read, finishPageRead);
+    serviceRefresh = keepFresh(signal => readService(session.key, signal), finishServiceRead, serviceIntervalMilliseconds);
   }
 
   function pause() {
@@ -74,25 +70,22 @@ export function openFrame(service, refused, onServiceRead) {
   function listen(prefix) {
     page.prefix = prefix;
     unfollow?.();
-    isConnected = false;
-    tell();
-    unfollow = follow(prefix, event => page.heard(event), next => {
-      isConnected = next;
-      tell();
+    liveness.onStreamChanged(false);
+    unfollow = follow(prefix, event => page.heard(event), isConnected => {
+      liveness.onStreamChanged(isConnected);
       if (isConnected) fresh?.now();
     });
   }
 
-  function tell() {
-    showLive(isConnected && isAnswered);
+  function finishPageRead(problem, readAt) {
+    if (problem?.status === 401) refused(problem);
+    else liveness.onPageRead(problem, readAt ?? new Date());
   }
 
-  function ended(problem, readAt) {
-    isAnswered = problem === null;
-    tell();
-    if (problem === null) trouble.over(readAt ?? new Date());
-    else if (problem.status === 401) refused(problem);
-    else trouble.is(problem);
+  function finishServiceRead(problem, current) {
+    if (problem?.status === 401) return refused(problem);
+    liveness.onServiceRead(problem, current);
+    if (problem === null) onServiceRead(current);
   }
 
   const onVisibility = () => (document.visibilityState === "hidden" ? pause() : resume());

@@ -10,18 +10,19 @@ export class JobScan {
   /** The jobs by name. A job from the previous scan remains until the current scan has completed without it. */
   jobs = new Map();
 
-  /** The time when the last scan completed, or null during the first scan. */
-  completedAt = null;
+  /** The time when the last complete scan started, or null during the first scan. */
+  readAt = null;
 
   #found = new Map();
   #cursor = null;
+  #scanStartedAt = null;
   #busyMilliseconds = 0;
   #resumeAt = 0;
 
-  /** Reads the next pages. If a scan has completed recently, it only checks that the store still responds. */
+  /** Reads the next pages. It does nothing if a scan has completed recently. */
   async advance(signal) {
     const startedAt = performance.now();
-    if (startedAt < this.#resumeAt) return this.#checkStore(signal);
+    if (startedAt < this.#resumeAt) return;
     do {
       await this.#readPage(signal);
     } while (this.#cursor !== null && performance.now() - startedAt < maxStepMilliseconds);
@@ -33,20 +34,14 @@ export class JobScan {
     this.#resumeAt = 0;
   }
 
-  async #checkStore(signal) {
-    try {
-      await readJobs(null, 1, signal);
-    } catch (problem) {
-      this.skipCooldown(); // The store might return with other data.
-      throw problem;
-    }
-  }
-
   async #readPage(signal) {
     // If the request fails, the scan restarts, because the cursor might no longer be valid.
     const cursor = this.#cursor;
     this.#cursor = null;
-    if (cursor === null) this.#found = new Map();
+    if (cursor === null) {
+      this.#found = new Map();
+      this.#scanStartedAt = new Date();
+    }
     const page = await readJobs(cursor, pageSize, signal);
     this.#cursor = page.next;
     for (const job of page.jobs) {
@@ -57,7 +52,7 @@ export class JobScan {
 
   #complete() {
     this.jobs = this.#found;
-    this.completedAt = new Date();
+    this.readAt = this.#scanStartedAt;
     this.#resumeAt = performance.now() + Math.min(this.#busyMilliseconds * cooldownFactor, maxCooldownMilliseconds);
     this.#busyMilliseconds = 0;
   }

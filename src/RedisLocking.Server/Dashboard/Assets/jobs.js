@@ -7,6 +7,7 @@ import { badge, ownerNodes, placeNodes } from "./holder.js";
 import { JobScan } from "./job-scan.js";
 import { nameNodes, plainName } from "./names.js";
 import { lockAddress } from "./route.js";
+import { makeSummary } from "./summary.js";
 import { arrange, makeRow, makeTable } from "./table.js";
 
 const title = "Jobs";
@@ -15,6 +16,7 @@ const columns = [
   ["Held by", "who-cell"],
 ];
 const failedFirst = ["abandoned", "unknown", "retry-requested", "retrying", "running", "succeeded", "not-started"];
+const retryOutcomes = { running: "is running", succeeded: "succeeded" };
 const maxRows = 1_000;
 const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute. "
   + "For redislock run --cron, run the crontab line yourself before the next occurrence. With any other scheduler, start that occurrence again.";
@@ -22,9 +24,10 @@ const retryNote = "An instance that hosts the job with AddCronJob starts it with
 export function openJobs(route, { isAdministrator, prefixes, refresh }) {
   const scan = new JobScan();
   const table = makeTable("Jobs, failed and overdue ones first", columns);
-  const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
+  const summary = makeSummary();
   const result = make("p", { className: "result", role: "status", tabIndex: -1, hidden: true });
   let rows = new Map();
+  let retried = null; // The job as it was when its retry was requested, until that attempt has completed.
 
   async function read(signal) {
     await scan.advance(signal);
@@ -37,8 +40,23 @@ export function openJobs(route, { isAdministrator, prefixes, refresh }) {
     }));
     arrange(table, [...rows.values()]);
     table.element.hidden = jobs.length === 0;
-    say(summary, summarize(jobs, scan.completedAt));
-    return scan.completedAt;
+    summary.show(summarize(jobs, scan.readAt), scan.readAt);
+    if (retried !== null) showRetryProgress(scan.jobs.get(retried.name));
+    return scan.readAt;
+  }
+
+  function showRetryProgress(job) {
+    // After the next occurrence has started, the job's state no longer describes the retry.
+    if (job?.lastStarted !== retried.lastStarted) {
+      result.hidden = true;
+      retried = null;
+      return;
+    }
+
+    const hasStarted = job.attempts > retried.attempts;
+    if (!hasStarted) return;
+    say(result, `The retry of ${plainName(job.name)} ${retryOutcomes[job.state] ?? "failed"}.`);
+    if (job.state !== "running") retried = null;
   }
 
   function createActions(job) {
@@ -56,8 +74,10 @@ export function openJobs(route, { isAdministrator, prefixes, refresh }) {
 
   async function retry(job) {
     const name = plainName(job.name);
+    retried = null;
     try {
       await retryJob(job);
+      retried = job;
       say(result, `A retry of ${name} was requested. ${retryNote}`);
     } catch (problem) {
       const outcome = problem.isOutage ? `It is unknown whether the retry of ${name} was requested.` : `The retry of ${name} was rejected.`;
@@ -72,7 +92,7 @@ export function openJobs(route, { isAdministrator, prefixes, refresh }) {
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
-    summary, coverageNote(prefixes), result, table.element);
+    summary.element, coverageNote(prefixes), result, table.element);
   return { element, title, prefix: "", read, due() {}, heard() {} };
 }
 
@@ -92,12 +112,12 @@ function getRank(job) {
   return needsOperator ? rank : rank + failedFirst.length;
 }
 
-function summarize(jobs, completedAt) {
+function summarize(jobs, readAt) {
   const abandonedCount = jobs.filter(job => job.state === "abandoned").length;
   const overdueCount = jobs.filter(job => job.overdue).length;
   const sentences = [`${many(jobs.length, "job")}, ${number(abandonedCount)} abandoned, ${number(overdueCount)} overdue.`];
   if (jobs.length > maxRows) sentences.push(`The first ${number(maxRows)} are shown.`);
-  sentences.push(completedAt === null ? "The list is incomplete, because Redis is still being scanned." : `Read at ${time(completedAt)}.`);
+  if (readAt === null) sentences.push("The list is incomplete, because the store is still being scanned.");
   sentences.push("Times are in your time zone.");
   if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started or retried.");
   if (jobs.some(job => job.state === "retry-requested")) sentences.push("A requested retry hasn't started yet, and needs its scheduler to start it.");

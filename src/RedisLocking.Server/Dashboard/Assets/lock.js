@@ -4,10 +4,11 @@ import { readHistory, readLock } from "./api.js";
 import { gatherChanges } from "./changes.js";
 import { make, say } from "./dom.js";
 import { forceButton } from "./force.js";
-import { many, number, time } from "./format.js";
+import { many, number } from "./format.js";
 import { historyTable } from "./history.js";
 import { holdersTable } from "./holders.js";
 import { nameNodes, plainName } from "./names.js";
+import { makeSummary } from "./summary.js";
 import { waitersTable } from "./waiters.js";
 
 const kinds = { mutex: "Mutex", readWrite: "Reader-writer lock", semaphore: "Semaphore", election: "Election" };
@@ -15,7 +16,7 @@ const longest = 150; // Two lines of a heading.
 
 export function openLock({ name }, { isAdministrator, refresh }) {
   const state = make("p", { className: "state" });
-  const summary = make("p", { className: "summary quiet" });
+  const summary = makeSummary();
   const holders = holdersTable(name);
   const waiting = waitersTable();
   const past = historyTable();
@@ -32,12 +33,14 @@ export function openLock({ name }, { isAdministrator, refresh }) {
     state.classList.toggle("held", lock.holderCount > 0);
 
     // Only the holders determine the type of a lock.
-    const kind = lock.holderCount === 0 ? "" : `${kinds[lock.type] ?? lock.type}. `;
-    say(summary, `${kind}Read at ${time(new Date())}.`);
+    const kind = lock.holderCount === 0 ? "" : `${kinds[lock.type] ?? lock.type}.`;
+    const readAt = new Date();
+    summary.show(kind, readAt);
     holders.show(lock);
     waiting.show(lock);
     past.show(events);
     force?.show(lock);
+    return readAt;
   }
 
   const isLong = name.length > longest;
@@ -51,7 +54,7 @@ export function openLock({ name }, { isAdministrator, refresh }) {
   const element = make("section", { "aria-labelledby": "heading" },
     make("p", { className: "back" }, make("a", { href: "#/", textContent: "All held locks" })),
     make("div", { className: "title" }, heading, whole, force?.button ?? null),
-    state, summary, force?.result ?? null,
+    state, summary.element, force?.result ?? null,
     make("h2", { textContent: "Holders" }), holders.element,
     make("h2", { textContent: "Waiters" }), waiting.element,
     make("h2", { textContent: "Recent history" }), past.element);

@@ -2,30 +2,30 @@
 import { announceSoon } from "./announce.js";
 import { readOverview } from "./api.js";
 import { gatherChanges } from "./changes.js";
-import { ageOf } from "./clock.js";
+import { toLocalTime } from "./clock.js";
 import { coverageNote } from "./coverage.js";
-import { make, say } from "./dom.js";
+import { make } from "./dom.js";
 import { emptyState } from "./empty.js";
-import { many, number, time } from "./format.js";
+import { many, number } from "./format.js";
 import { groupsTable } from "./groups.js";
 import { ageNote } from "./holder.js";
 import { lockColumns, makeLockRow } from "./lock-row.js";
 import { listAddress } from "./route.js";
 import { searchForm } from "./search.js";
+import { makeSummary } from "./summary.js";
 import { arrange, makeTable } from "./table.js";
 import { trouble } from "./trouble.js";
 
 const pageSize = 100;
 const mostRows = 1_000; // The most that the service returns, and that a page shows without becoming slow.
 const pause = 1_000; // A busy service sends events all the time.
-const oldAfter = 5; // Seconds.
 
 /** The frame passes follow(prefix) and refresh(). */
 export function openLocks(route, { prefixes, follow, refresh }) {
   const rows = new Map();
   const table = makeTable("Held locks", lockColumns, sort => change({ sort }));
   const groups = groupsTable(prefix => listAddress({ ...view, prefix, isGrouped: false }));
-  const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
+  const summary = makeSummary();
   const footnote = make("p", { className: "footnote quiet", textContent: ageNote });
   const empty = make("div", { className: "empty" });
   const more = make("button", { type: "button", hidden: true, textContent: "Show more" });
@@ -46,7 +46,9 @@ export function openLocks(route, { prefixes, follow, refresh }) {
     const asked = view;
     try {
       const overview = await readOverview(asked, wanted, signal);
-      if (asked === view) show(overview);
+      const readAt = toLocalTime(overview.readAt);
+      if (asked === view) show(overview, readAt);
+      return readAt;
     } catch (problem) {
       hideResultsOfOtherView();
       throw problem;
@@ -59,11 +61,11 @@ export function openLocks(route, { prefixes, follow, refresh }) {
     shownAddress = null;
     table.element.hidden = groups.element.hidden = more.hidden = true;
     empty.replaceChildren();
-    say(summary, "No data has been loaded for this search.");
-    trouble.forget();
+    summary.show("No data has been loaded for this search.", null);
+    trouble.setReadTime(null);
   }
 
-  function show(overview) {
+  function show(overview, readAt) {
     const { locks } = overview;
     shownAddress = listAddress(view);
     const names = new Set(locks.map(lock => lock.name));
@@ -81,8 +83,8 @@ export function openLocks(route, { prefixes, follow, refresh }) {
     groups.element.hidden = !view.isGrouped || locks.length === 0;
     more.hidden = !isCut(overview) || wanted >= mostRows;
     if (wasMore && more.hidden) (view.isGrouped ? groups : table).element.querySelector("tbody tr:last-child a")?.focus();
-    empty.replaceChildren(...(locks.length === 0 ? emptyState(view, overview.readAt !== null, prefixes) : []));
-    say(summary, summaryOf(overview));
+    empty.replaceChildren(...(locks.length === 0 ? emptyState(view, readAt !== null, prefixes) : []));
+    summary.show(summarize(overview), readAt);
     const sentence = `${many(overview.count, "lock")} held, ${many(overview.waiters, "waiter")}.`;
     if (told !== null && told !== sentence) announceSoon(() => told);
     told = sentence;
@@ -93,18 +95,18 @@ export function openLocks(route, { prefixes, follow, refresh }) {
   }
 
   function describeCut(overview) {
-    if (!isCut(overview)) return "";
-    if (view.isGrouped) return ` The first ${number(overview.groups.length)} of ${many(overview.groupCount, "group")} are shown.`;
-    return ` The first ${number(overview.locks.length)} are shown.`;
+    if (view.isGrouped) return `The first ${number(overview.groups.length)} of ${many(overview.groupCount, "group")} are shown.`;
+    return `The first ${number(overview.locks.length)} are shown.`;
   }
 
-  function summaryOf(overview) {
+  function summarize(overview) {
     const { count, waiters, readAt, isComplete } = overview;
-    const shown = describeCut(overview);
-    const age = readAt === null ? Infinity : ageOf(Date.parse(readAt));
-    const rest = readAt === null ? ", while the list of all locks is still being read" : !isComplete ? ". There are more locks than this service instance can list" : age > oldAfter ? `; the list of all locks is from ${time(new Date(readAt))}` : "";
-    const scope = waiters > 0 ? " Waiter counts are per service instance." : "";
-    return `${many(count, "lock")}, ${many(waiters, "waiter")}.${shown} Read at ${time(new Date())}${rest}.${scope}`;
+    const sentences = [`${many(count, "lock")}, ${many(waiters, "waiter")}.`];
+    if (isCut(overview)) sentences.push(describeCut(overview));
+    if (readAt === null) sentences.push("The list is incomplete, because the store is still being scanned.");
+    else if (!isComplete) sentences.push("There are more locks than this service instance can list.");
+    if (waiters > 0) sentences.push("Waiter counts are per service instance.");
+    return sentences.join(" ");
   }
 
   function change(wish) {
@@ -129,7 +131,7 @@ export function openLocks(route, { prefixes, follow, refresh }) {
 
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: "Held locks" }), search.element),
-    summary, coverageNote(prefixes), table.element, footnote, groups.element, empty, more);
+    summary.element, coverageNote(prefixes), table.element, footnote, groups.element, empty, more);
   table.element.hidden = groups.element.hidden = true;
   table.markSort(view.sort);
   return { element, title: "Held locks", prefix: view.prefix, read, take, due: changed, heard: event => event.type !== "refused" && changed(event.name) };

@@ -12,29 +12,26 @@ export const trouble = {
     return document.body.classList.contains("old");
   },
 
-  /** Called after a successful read, with the time at which the displayed data was read. */
-  over(dataReadAt) {
-    readAt = dataReadAt;
-    shownProblem = null;
-    document.body.classList.remove("old");
-    banner.hidden = true;
-    say(banner, "");
+  /** Sets the time at which the displayed data was read, or null if the page shows no data. */
+  setReadTime(moment) {
+    readAt = moment;
+    render();
   },
 
-  is(problem) {
+  /** Shows a problem, or hides the banner if it's null. */
+  show(problem) {
     shownProblem = problem;
-    const since = problem.isOutage && readAt !== null ? ` The data is out of date. It was read at ${time(readAt)}.` : "";
-    document.body.classList.toggle("old", problem.isOutage);
-    banner.hidden = false;
-    say(banner, `${sentence(problem)}${since}`);
-  },
-
-  /** Called when the page no longer shows any data. */
-  forget() {
-    readAt = null;
-    if (shownProblem !== null) this.is(shownProblem);
+    render();
   },
 };
+
+function render() {
+  const isOutage = shownProblem?.isOutage === true;
+  const since = isOutage && readAt !== null ? ` The data is out of date. It was read at ${time(readAt)}.` : "";
+  document.body.classList.toggle("old", isOutage);
+  banner.hidden = shownProblem === null;
+  say(banner, shownProblem === null ? "" : `${sentence(shownProblem)}${since}`);
+}
 
 function sentence(problem) {
   if (problem.status === 503) return "The service cannot read the locks, because the store is not responding. This page retries every second.";

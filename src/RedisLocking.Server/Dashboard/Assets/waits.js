@@ -1,11 +1,13 @@
 // The page of the callers that wait for a lock while they hold others.
 import { readWaits } from "./api.js";
+import { toLocalTime } from "./clock.js";
 import { accessClause, coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { duration, many } from "./format.js";
 import { ownerNodes, placeNodes } from "./holder.js";
 import { nameNodes } from "./names.js";
 import { lockAddress } from "./route.js";
+import { makeSummary } from "./summary.js";
 import { arrange, makeRow, makeTable } from "./table.js";
 
 const title = "Lock waits";
@@ -16,7 +18,7 @@ const scopeNote = "Callers of the .NET library that hold locks and have waited f
 
 export function openWaits(route, { prefixes }) {
   const table = makeTable("Waits, longest first", columns);
-  const summary = make("p", { className: "summary quiet", textContent: scopeNote });
+  const summary = makeSummary(scopeNote);
   const limit = make("p", { className: "summary quiet", hidden: true, textContent: "Only the 1,000 longest waits in the store are considered." });
   const note = make("p", {
     className: "empty",
@@ -27,7 +29,8 @@ export function openWaits(route, { prefixes }) {
 
   // An unchanged wait keeps its row, and with it the focus and the selection. Waits have no id, and two of them may look the same.
   async function read(signal) {
-    const { waits, isComplete = true } = await readWaits(signal);
+    const response = await readWaits(signal);
+    const { waits, isComplete = true } = response;
     const previous = Map.groupBy(rows, row => row.face);
     rows = waits.map(wait => {
       const face = JSON.stringify({ ...wait, waited: null, holders: wait.holders.map(holder => [holder.leaseId, holder.mode]) });
@@ -39,12 +42,15 @@ export function openWaits(route, { prefixes }) {
     table.element.hidden = waits.length === 0;
     limit.hidden = isComplete;
     note.hidden = waits.length > 0;
+    const readAt = toLocalTime(response.readAt);
+    summary.show(scopeNote, readAt);
+    return readAt;
   }
 
   table.element.hidden = true;
   const element = make("section", { "aria-labelledby": "heading" },
     make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
-    summary, coverageNote(prefixes), limit, table.element, note);
+    summary.element, coverageNote(prefixes), limit, table.element, note);
   return { element, title, prefix: "", read, due() {}, heard() {} };
 }
 
