@@ -80,11 +80,13 @@ public sealed class PackageTests(PackedClone clone)
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    public async Task Library_accepts_every_patch_version_of_its_Microsoft_dependencies(string package)
+    public async Task Library_accepts_the_oldest_supported_version_of_its_Microsoft_dependencies(string package)
     {
         await using var archive = clone.Open(package);
 
-        (await Nuspec.ReadAsync(archive)).Dependencies.ShouldAllBe(dependency => !dependency.Key.StartsWith("Microsoft.") || dependency.Value == "10.0.0");
+        (await Nuspec.ReadAsync(archive)).Dependencies
+            .Where(dependency => dependency.Key.StartsWith("Microsoft."))
+            .ShouldAllBe(dependency => dependency.Value == (dependency.Key == "Microsoft.EntityFrameworkCore.Relational" ? "10.0.4" : "10.0.0"));
     }
 
     [Theory]
