@@ -6,10 +6,18 @@ namespace RedisLocking.EntityFrameworkCore.Reloading;
 /// <summary>Represents the values of a primary or foreign key, which are compared with EF Core's key comparers.</summary>
 internal readonly record struct RowKey(IReadOnlyList<IProperty> Properties, object?[] Values)
 {
+    /// <summary>Gets whether a value is null. Such a foreign key refers to no row.</summary>
+    public bool HasNull => Values.Contains(null);
+
     public static RowKey From(EntityEntry entry) => From(entry, entry.Metadata.FindPrimaryKey()!.Properties);
 
     public static RowKey From(EntityEntry entry, IReadOnlyList<IProperty> properties) =>
         new(properties, [.. properties.Select(property => entry.Property(property).CurrentValue)]);
+
+    public static RowKey From(StoredRow row, IReadOnlyList<IProperty> properties) => new(properties, [.. properties.Select(row.GetValue)]);
+
+    public static RowKey FromOriginal(EntityEntry entry, IReadOnlyList<IProperty> properties) =>
+        new(properties, [.. properties.Select(property => entry.Property(property).OriginalValue)]);
 
     public bool Equals(RowKey other)
     {

@@ -89,6 +89,15 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         return Expression.Field(Expression.Constant(box), nameof(StrongBox<>.Value));
     }
 
+    // Without a change tracker, EF Core sets the navigation from a nested JSON object to its owner even if that object is null, which throws.
+    private static bool NeedsIdentityResolution(IEntityType owner) => owner.GetDerivedTypesInclusive()
+        .SelectMany(static derived => derived.GetNavigations())
+        .Where(static navigation => !navigation.IsOnDependent && navigation.TargetEntityType.IsMappedToJson())
+        .Any(static navigation => IsNestedReferenceWithInverse(navigation) || NeedsIdentityResolution(navigation.TargetEntityType));
+
+    private static bool IsNestedReferenceWithInverse(INavigation navigation) =>
+        navigation is { IsCollection: false, Inverse: not null } && navigation.DeclaringEntityType.IsMappedToJson();
+
     // Builds a balanced tree, because EF Core visits expressions recursively.
     private static Expression AnyOf(ReadOnlySpan<Expression> conditions)
     {
@@ -115,9 +124,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         var batchSize = usesList ? MaxListLength : GetMaxAlternatives(properties.Count);
         var source = GetSource(type);
         List<object?[]> rows = [];
-
-        // A foreign key that contains null refers to no row, so it isn't queried.
-        var distinctKeys = keys.Where(key => !key.Values.Contains(null)).Distinct();
+        var distinctKeys = keys.Where(key => !key.HasNull).Distinct();
         foreach (var batch in distinctKeys.Chunk(batchSize))
         {
             var hasKey = usesList && batch.Length > 1 ? IsInList(properties[0], batch) : IsOneOf(properties, batch);
@@ -167,11 +174,14 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         return owners.Provider.CreateQuery(Call(method, [owner.Type, entityType.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
     }
 
+    private QueryTrackingBehavior GetUntrackedBehavior() =>
+        NeedsIdentityResolution(type) ? QueryTrackingBehavior.NoTrackingWithIdentityResolution : QueryTrackingBehavior.NoTracking;
+
     private IQueryable<TEntity> GetSet<TEntity>(IEntityType entityType)
         where TEntity : class
     {
         IQueryable<TEntity> set = entityType.HasSharedClrType ? context.Set<TEntity>(entityType.Name) : context.Set<TEntity>();
-        set = TracksResults ? set.AsTracking() : set.AsNoTracking();
+        set = set.AsTracking(TracksResults ? QueryTrackingBehavior.TrackAll : GetUntrackedBehavior());
         set = HasAutoIncludes ? set : set.IgnoreAutoIncludes();
         return IgnoresFilters ? set.IgnoreQueryFilters() : set;
     }

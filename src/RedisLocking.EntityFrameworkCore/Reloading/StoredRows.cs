@@ -67,7 +67,7 @@ internal sealed class StoredRows(DbContext context)
     {
         var keyProperties = type.FindPrimaryKey()!.Properties;
         var rows = await QueryAsync(type, entries, ignoresFilters, cancellationToken).ConfigureAwait(false);
-        var rowKeys = rows.ConvertAll(row => new RowKey(keyProperties, [.. keyProperties.Select(row.GetValue)]));
+        var rowKeys = rows.ConvertAll(row => RowKey.From(row, keyProperties));
         foreach (var (row, rowKey) in rows.Zip(rowKeys))
             _rows[(type, rowKey)] = row;
         if (type.IsOwned())
