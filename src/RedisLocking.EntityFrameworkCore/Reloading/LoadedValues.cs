@@ -66,6 +66,9 @@ internal sealed class LoadedValues
 
     public bool IsChangedInPlace(IProperty property, object? value) => FindSnapshot(property, value) is { } snapshot && !snapshot.Matches(value);
 
+    public bool IsChangedInPlace(EntityEntry entry, IPropertyBase member) =>
+        member.GetScalars(entry.Member(member).CurrentValue).Any(scalar => IsChangedInPlace(scalar.Property, scalar.Value));
+
     private static bool LacksOriginals(EntityEntry entry) =>
         entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications;
 
