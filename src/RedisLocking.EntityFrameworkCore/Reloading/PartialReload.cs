@@ -38,6 +38,7 @@ internal sealed class PartialReload(TrackingHistory history, StaleEntitySearch s
         DetectApplicationChanges();
         var changed = outdated.FindAll(HasChanges);
         List<ComparedEntity> unchanged = [.. outdated.Except(changed)];
+        MovedDependents.ThrowIfDisplacedCannotBeReloaded(History, unchanged);
 
         var merge = new ChangedEntityMerge(History);
         foreach (var root in changed.Where(static root => root.Entry.State != EntityState.Deleted))
