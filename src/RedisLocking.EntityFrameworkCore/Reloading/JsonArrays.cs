@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Reloading;
@@ -18,6 +20,18 @@ internal static class JsonArrays
         var positionProperty = element.Metadata.FindPrimaryKey()!.Properties[^1];
         var position = (int)element.Property(positionProperty).CurrentValue!;
         return position - 1;
+    }
+
+    /// <summary>
+    /// Accepts the positions in the key of a JSON object. A save generates them for all elements of an array, but accepts only those of the changed elements.
+    /// Accepting a reloaded value would then count as a change to the key, which throws.
+    /// </summary>
+    [SuppressMessage("Usage", "EF1001", Justification = "The public API can't set a key without marking it as modified.")]
+    public static void AcceptPositions(EntityEntry jsonObject)
+    {
+        var entry = jsonObject.GetInfrastructure();
+        foreach (var property in jsonObject.Metadata.FindPrimaryKey()!.Properties.Where(entry.HasStoreGeneratedValue))
+            entry.SetProperty(property, entry[property], isMaterialization: false, setModified: false);
     }
 
     /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>

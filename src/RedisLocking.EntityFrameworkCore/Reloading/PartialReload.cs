@@ -87,7 +87,8 @@ internal sealed class PartialReload(TrackingHistory history, StaleEntitySearch s
         affected.AddRange(roots.SelectMany(static root => root.Entry.WithTrackedOwned()));
         foreach (var entry in affected.Where(static entry => entry.State is EntityState.Modified or EntityState.Unchanged))
         {
-            entry.GetInfrastructure().AcceptChanges();
+            if (entry.State == EntityState.Modified)
+                entry.GetInfrastructure().AcceptChanges();
 
             // If a related entity was displaced from a one-to-one relationship, only a reload can determine its foreign key.
             if (!search.IsOnlyReferenced(entry))
