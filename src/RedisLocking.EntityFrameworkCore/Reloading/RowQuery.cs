@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 using System.Numerics;
 using System.Reflection;
@@ -89,6 +90,16 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         return Expression.Field(Expression.Constant(box), nameof(StrongBox<>.Value));
     }
 
+    // Builds a condition that is always true, with a new parameter value each time. A second-level cache identifies a result by the SQL and its parameters,
+    // so it never has one for this query. The SQL remains the same, so EF Core and the database can reuse their plans.
+    [SuppressMessage("Security", "CA5394", Justification = "The value only needs to be unique.")]
+    private static BinaryExpression CreateUniqueCondition()
+    {
+        var uniqueValue = Parameter(typeof(long), Random.Shared.NextInt64());
+        var sqlParameter = Expression.Call(typeof(EF), nameof(EF.Parameter), [typeof(long)], uniqueValue);
+        return Expression.GreaterThanOrEqual(sqlParameter, Expression.Constant(0L));
+    }
+
     // Without a change tracker, EF Core sets the navigation from a nested JSON object to its owner even if that object is null, which throws.
     private static bool NeedsIdentityResolution(IEntityType owner) => owner.GetDerivedTypesInclusive()
         .SelectMany(static derived => derived.GetNavigations())
@@ -128,7 +139,8 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         foreach (var batch in distinctKeys.Chunk(batchSize))
         {
             var hasKey = usesList && batch.Length > 1 ? IsInList(properties[0], batch) : IsOneOf(properties, batch);
-            var matchingRows = Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(hasKey, Row));
+            var condition = Expression.AndAlso(hasKey, CreateUniqueCondition());
+            var matchingRows = Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(condition, Row));
             var query = select(matchingRows);
             var batchRows = await source.Provider.CreateQuery<object?[]>(query).ToListAsync(cancellationToken).ConfigureAwait(false);
             rows.AddRange(batchRows);
