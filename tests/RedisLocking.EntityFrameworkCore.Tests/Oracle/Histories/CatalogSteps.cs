@@ -29,12 +29,12 @@ internal static class CatalogSteps
         _ => db.Tags.Include(row => row.Articles).ToList().Count,
     };
 
-    /// <summary>Returns the entity that a change applies to, or null if its row is deleted or hidden.</summary>
-    public static async Task<object?> FindAsync(CatalogDb db, Change change, int id, Lookup lookup) => change switch
+    /// <summary>Returns the entity that a change applies to, which is null if its row is deleted or hidden, and what the handler has seen of it.</summary>
+    public static async Task<LookupResult> FindAsync(CatalogDb db, Change change, int id, Lookup lookup) => change switch
     {
         Change.IncreaseQuantity or Change.MoveLine or Change.DeleteLine => await FindAsync(db.Lines, db.Lines.Include(row => row.Article), id, lookup),
         Change.Visit or Change.ChangeFavorite => await FindAsync(db.Customers, db.Customers.Include(row => row.Favorite), id, lookup),
-        Change.SoftDeleteTag => await db.Tags.FindAsync(id),
+        Change.SoftDeleteTag => await FindAsync(db.Tags, db.Tags, id, Lookup.Find),
         _ => await FindAsync(db.Articles, db.Articles.Include(row => row.Lines).Include(row => row.Tags).AsSplitQuery(), id, lookup),
     };
 
@@ -75,18 +75,6 @@ internal static class CatalogSteps
         }
     }
 
-    /// <summary>Describes what a handler sees. The collections are described only if its query has included them.</summary>
-    public static string Describe(object? entity, bool hasIncludes) => entity switch
-    {
-        Article article when hasIncludes =>
-            $"{Describe(article, hasIncludes: false)}, lines {DescribeAll(article.Lines)}, tags {DescribeAll(article.Tags)}",
-        Article article => FormattableString.Invariant($"Article {article.Id}: {article.Stock} {article.ExpiresAt:s} {article.IsDeleted}"),
-        Line line => $"Line {line.Id}: {line.Quantity} of {line.ArticleId}",
-        Customer customer => $"Customer {customer.Id}: {customer.Visits}, likes {customer.FavoriteId}",
-        Tag tag => $"Tag {tag.Id}: {tag.IsDeleted}",
-        _ => "none",
-    };
-
     public static string DescribeRows(CatalogDb db)
     {
         var articles = db.Articles.IgnoreQueryFilters().AsNoTracking().Include(row => row.Lines).Include(row => row.Tags).AsSingleQuery().ToList();
@@ -94,20 +82,45 @@ internal static class CatalogSteps
         return string.Join('\n', descriptions.Append(DescribeAll(db.Customers.AsNoTracking())));
     }
 
+    /// <summary>Describes what a handler sees. The navigations are described only if its query has included them.</summary>
+    private static string Describe(object? entity, bool hasIncludes) => entity switch
+    {
+        Article article when hasIncludes =>
+            $"{Describe(article, hasIncludes: false)}, lines {DescribeAll(article.Lines)}, tags {DescribeAll(article.Tags)}",
+        Article article => FormattableString.Invariant($"Article {article.Id}: {article.Stock} {article.ExpiresAt:s} {article.IsDeleted}"),
+        Line line when hasIncludes => $"{Describe(line, hasIncludes: false)}, {Describe(line.Article, hasIncludes: false)}",
+        Line line => $"Line {line.Id}: {line.Quantity} of {line.ArticleId}",
+        Customer customer when hasIncludes => $"{Describe(customer, hasIncludes: false)}, {Describe(customer.Favorite, hasIncludes: false)}",
+        Customer customer => $"Customer {customer.Id}: {customer.Visits}, likes {customer.FavoriteId}",
+        Tag tag => $"Tag {tag.Id}: {tag.IsDeleted}",
+        _ => "none",
+    };
+
     private static string DescribeAll(IEnumerable<object> entities) =>
         $"[{string.Join("; ", entities.Select(entity => Describe(entity, hasIncludes: false)).Order(StringComparer.Ordinal))}]";
 
     private static int? FindOtherArticle(CatalogDb db, int? id) => db.Articles.Where(row => row.Id != id).Min(row => (int?)row.Id);
 
-    private static async Task<TEntity?> FindAsync<TEntity>(DbSet<TEntity> set, IQueryable<TEntity> withIncludes, int id, Lookup lookup)
+    private static async Task<LookupResult> FindAsync<TEntity>(DbSet<TEntity> set, IQueryable<TEntity> withIncludes, int id, Lookup lookup)
         where TEntity : class
     {
         if (lookup == Lookup.Variable && set.Local.FindEntry(id) is { } tracked)
-            return tracked.Entity;
+            return Read(tracked.Entity, hasIncludes: false);
         if (lookup is Lookup.Variable or Lookup.Find)
-            return await set.FindAsync(id);
+            return Read(await set.FindAsync(id), hasIncludes: false);
 
-        var query = lookup == Lookup.Query ? set : withIncludes;
-        return await query.SingleOrDefaultAsync(row => EF.Property<int>(row, "Id") == id);
+        var source = lookup == Lookup.Query ? set : withIncludes;
+        var query = source.Where(row => EF.Property<int>(row, "Id") == id);
+        var results = lookup switch
+        {
+            Lookup.StreamWithIncludes => await query.AsAsyncEnumerable().Select(row => Read(row, hasIncludes: true)).ToListAsync(),
+            Lookup.ProjectionWithIncludes => await query.Select(row => Read(row, true)).ToListAsync(),
+            _ => [Read(await query.SingleOrDefaultAsync(), hasIncludes: lookup == Lookup.QueryWithIncludes)],
+        };
+        return results.SingleOrDefault() ?? Read(entity: null, hasIncludes: false);
     }
+
+    private static LookupResult Read(object? entity, bool hasIncludes) => new(entity, Describe(entity, hasIncludes));
+
+    internal sealed record LookupResult(object? Entity, string Description);
 }

@@ -72,7 +72,7 @@ internal sealed class HistoryRunner : IAsyncDisposable
     private static async Task ChangeInClearedContextAsync(CatalogDb db, Change change, int row, Lookup lookup)
     {
         db.ChangeTracker.Clear();
-        var entity = await CatalogSteps.FindAsync(db, change, row, lookup);
+        var (entity, _) = await CatalogSteps.FindAsync(db, change, row, lookup);
         if (entity is not null)
             CatalogSteps.Apply(db, change, entity);
         await db.SaveChangesAsync();
@@ -110,10 +110,8 @@ internal sealed class HistoryRunner : IAsyncDisposable
     private async Task<string?> CheckHandlerAsync(IServiceProvider scope, HandlerChanges step)
     {
         var db = scope.GetRequiredService<CatalogDb>();
-        var hasIncludes = step.Lookup == Lookup.QueryWithIncludes;
         _reference.ChangeTracker.Clear();
-        var current = await CatalogSteps.FindAsync(_reference, step.Change, step.Row, step.Lookup);
-        var expected = CatalogSteps.Describe(current, hasIncludes);
+        var (current, expected) = await CatalogSteps.FindAsync(_reference, step.Change, step.Row, step.Lookup);
         string? seen = null;
         var written = 0;
         try
@@ -142,8 +140,8 @@ internal sealed class HistoryRunner : IAsyncDisposable
 
         async Task HandleAsync()
         {
-            var entity = await CatalogSteps.FindAsync(db, step.Change, step.Row, step.Lookup);
-            seen = CatalogSteps.Describe(entity, hasIncludes);
+            var (entity, description) = await CatalogSteps.FindAsync(db, step.Change, step.Row, step.Lookup);
+            seen = description;
 
             // As in plain EF Core, a change to a variable whose row is hidden would be saved, which the reference can't reproduce.
             if (entity is not null && current is not null)

@@ -33,6 +33,12 @@ internal enum Lookup
     Query,
     QueryWithIncludes,
 
+    /// <summary>It reads the entity inside a loop over a query with includes.</summary>
+    StreamWithIncludes,
+
+    /// <summary>It reads the entity inside the projection of a query with includes.</summary>
+    ProjectionWithIncludes,
+
     /// <summary>It uses the object that the sender has loaded, if there is one.</summary>
     Variable,
 }
@@ -53,6 +59,10 @@ internal abstract record HistoryStep
     public static List<HistoryStep> Generate(int seed)
     {
         var random = SeededRandom.Create(stream: 6, seed);
+
+        // The forms of a query with includes share one position, so that variables, which cause the rejections, remain frequent.
+        Lookup[] withIncludes = [Lookup.QueryWithIncludes, Lookup.StreamWithIncludes, Lookup.ProjectionWithIncludes];
+        Lookup[] lookups = [Lookup.Find, Lookup.Query, withIncludes[seed % withIncludes.Length], Lookup.Variable];
         return [new SenderLoads(Pick<Load>()), .. Enumerable.Range(0, StepCount).Select(_ => Next())];
 
         HistoryStep Next() => random.Next(10) switch
@@ -60,10 +70,12 @@ internal abstract record HistoryStep
             0 or 1 => new SenderLoads(Pick<Load>()),
             2 or 3 => new CompetitorChanges(Pick<Change>(), PickRow()),
             4 or 5 => new CompetitorChanges(PickHandlerChange(), PickRow()),
-            _ => new HandlerChanges(PickHandlerChange(), PickRow(), Pick<Lookup>(), Pick<LockStyle>(), WritesAllColumns: random.Next(3) == 0),
+            _ => new HandlerChanges(PickHandlerChange(), PickRow(), PickLookup(), Pick<LockStyle>(), WritesAllColumns: random.Next(3) == 0),
         };
 
         int PickRow() => random.Next(4) == 0 ? 2 : 1;
+
+        Lookup PickLookup() => lookups[random.Next((uint)lookups.Length)];
 
         Change PickHandlerChange() => (Change)random.Next((uint)Change.Visit + 1);
 
