@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.EntityFrameworkCore.Tokens;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;

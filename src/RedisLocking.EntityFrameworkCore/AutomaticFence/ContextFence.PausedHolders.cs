@@ -2,6 +2,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 

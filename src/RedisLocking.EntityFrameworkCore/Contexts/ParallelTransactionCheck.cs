@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
+using RedisLocking.EntityFrameworkCore.LateSaves;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

@@ -1,4 +1,4 @@
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

@@ -4,10 +4,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Requests.Messages;
 using RedisLocking.Core.Requests.Providers;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Leases;
 using RedisLocking.EntityFrameworkCore.SetUp;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking;
 

@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Leases;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking;
 

@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
+using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Leases;

@@ -1,7 +1,7 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore.Storage;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Caches the <see cref="RowState"/> of each lock's row in the fence table for one context, to save database round trips.</summary>
 /// <remarks>Contexts don't share this cache, because two contexts with the same connection string can use different schemas.</remarks>

@@ -1,6 +1,6 @@
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Specifies how a lock becomes part of a transaction.</summary>
 internal enum LockEnlistment

@@ -1,6 +1,6 @@
 using RedisLocking.EntityFrameworkCore.Commands;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Checks the fencing tokens directly before a commit, and determines which fence rows that commit updates instead of only locking them.</summary>
 internal static class CommitCheck

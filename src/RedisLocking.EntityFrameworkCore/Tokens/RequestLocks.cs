@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Caches the locks of a request, so that all of its commands use the same <see cref="LockSet"/>.</summary>
 internal sealed class RequestLocks

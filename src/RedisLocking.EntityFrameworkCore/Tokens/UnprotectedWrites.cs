@@ -1,6 +1,6 @@
 using RedisLocking.EntityFrameworkCore.Commands;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Rejects a write whose fencing token is the newest, but that a transaction from before the lock leaves unprotected.</summary>
 internal static class UnprotectedWrites

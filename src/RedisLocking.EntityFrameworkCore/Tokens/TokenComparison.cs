@@ -1,7 +1,7 @@
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Checks the fencing tokens for <c>AddFence</c>, by comparing them with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row

@@ -6,7 +6,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Reads, locks and updates the rows of the fence table, using the open connection of a context.</summary>
 /// <remarks>

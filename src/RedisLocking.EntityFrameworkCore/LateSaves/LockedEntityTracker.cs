@@ -4,8 +4,9 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Reloading;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
 /// <summary>
 /// Tracks the entities that are still unsaved when their request completes. It doesn't modify them. A request is an endpoint call, a message or a

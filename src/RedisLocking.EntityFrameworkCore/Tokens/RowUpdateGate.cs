@@ -1,4 +1,4 @@
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Delays the other transactions of a lease while one transaction updates the lease's fence row and commits.</summary>
 /// <remarks>

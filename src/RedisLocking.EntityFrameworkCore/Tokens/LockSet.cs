@@ -2,7 +2,7 @@ using System.Collections;
 using System.Runtime.CompilerServices;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Represents an immutable, ordered set of locks.</summary>
 /// <remarks>

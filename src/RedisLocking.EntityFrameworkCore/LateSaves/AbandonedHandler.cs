@@ -3,8 +3,9 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
 /// <summary>Represents a handler that shares its context with a sender that has stopped waiting for it.</summary>
 /// <remarks>

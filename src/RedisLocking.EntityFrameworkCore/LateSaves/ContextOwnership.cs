@@ -1,4 +1,4 @@
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
 /// <summary>Specifies whether a context belongs to the scope of a request. Only such a context is known not to be in use on another thread.</summary>
 internal enum ContextOwnership

@@ -3,7 +3,7 @@ using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Prepares a transaction that is about to lock rows, so that it doesn't block other transactions indefinitely if its process is paused.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All contexts

@@ -1,4 +1,4 @@
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Lets only one context at a time record the token of a lease with autocommit. Dispose the instance after the statement.</summary>
 /// <remarks>

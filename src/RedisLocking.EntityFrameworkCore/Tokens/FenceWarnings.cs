@@ -7,7 +7,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tables;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Logs warnings about uses of a context that fencing can't fully protect. Each warning is logged once per endpoint or message type.</summary>
 /// <remarks>

@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Update;
 using RedisLocking.Core.Requests.Transactions;
+using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
 /// <summary>Tracks each <see cref="AbandonedHandler"/> of a context until the first save after it has completed.</summary>
 internal sealed class AbandonedHandlerTracker(DbContext context)

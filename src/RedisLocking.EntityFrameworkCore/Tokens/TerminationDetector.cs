@@ -6,7 +6,7 @@ using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Determines whether the database has terminated a context's transaction because of an idle limit or a newer lock holder, and creates the exception that

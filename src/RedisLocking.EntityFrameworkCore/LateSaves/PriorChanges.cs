@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Update;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
 /// <summary>Represents the changes that were already unsaved before a locked call, and so weren't made under its lease.</summary>
 /// <remarks>The values are copied, because the call can change the same entity again. A change that can't be compared is attributed to the call.</remarks>

@@ -6,7 +6,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 using IsolationLevel = System.Data.IsolationLevel;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.

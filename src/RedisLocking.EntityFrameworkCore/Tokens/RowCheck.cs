@@ -1,7 +1,7 @@
 using System.Data.Common;
 using RedisLocking.EntityFrameworkCore.Commands;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Specifies what a context knows about a lock's fence row, which stores the most recently recorded fencing token. Each state implies the preceding ones.

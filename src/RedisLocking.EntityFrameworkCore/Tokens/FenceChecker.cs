@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>
 /// Checks the fencing tokens of one context's locks against their rows in the fence table. For each <see cref="RowCheck"/>, it selects the locks that need a

@@ -1,4 +1,4 @@
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Estimates how long a transaction has been idle, from the times at which its EF Core commands have started.</summary>
 internal sealed class IdleClock(TimeProvider time)
