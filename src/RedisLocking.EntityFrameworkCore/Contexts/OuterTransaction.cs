@@ -66,9 +66,9 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     protected override GuardedTransaction? Guarded => state.Guarded is { } guarded && guarded.Represents(Inner) ? guarded : null;
 
-    private LockException? Termination => state.Fence?.FindTermination(Inner);
+    private LockException? Termination => state.Fence?.Checker.Terminations.Find(Inner);
 
-    private bool IsRolledBackByFence => state.Fence is { WasRejected: true } || Termination is not null;
+    private bool IsRolledBackByFence => state.Fence?.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
@@ -176,7 +176,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     // Disposing an open transaction rolls it back, but EF Core doesn't report that failure to the interceptors.
     private void ThrowIfTerminated(DbException failure)
     {
-        if (state.Fence?.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
+        if (state.Fence?.Transactions.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
             throw termination;
     }
 

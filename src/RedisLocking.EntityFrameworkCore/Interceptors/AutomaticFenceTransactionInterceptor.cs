@@ -33,7 +33,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         TransactionCommittedAsync(transaction, eventData).GetAwaiter().GetResult();
 
     public Task TransactionCommittedAsync(DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
-        FindFence(eventData.Context)?.AfterTransactionAsync(hasCommitted: true) ?? Task.CompletedTask;
+        FindFence(eventData.Context)?.Transactions.AfterTransactionAsync(hasCommitted: true) ?? Task.CompletedTask;
 
     public void TransactionFailed(DbTransaction transaction, TransactionErrorEventData eventData) =>
         TransactionFailedAsync(transaction, eventData).GetAwaiter().GetResult();
@@ -43,8 +43,8 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         if (FindFence(eventData.Context) is not { } fence)
             return;
 
-        var termination = fence.DetectTermination(transaction, eventData.Exception);
-        await fence.AfterTransactionAsync(hasCommitted: false).ConfigureAwait(false);
+        var termination = fence.Transactions.DetectTermination(transaction, eventData.Exception);
+        await fence.Transactions.AfterTransactionAsync(hasCommitted: false).ConfigureAwait(false);
         if (termination is not null)
             throw termination;
     }
@@ -53,11 +53,11 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         RolledBackToSavepointAsync(transaction, eventData).GetAwaiter().GetResult();
 
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default) =>
-        FindFence(eventData.Context)?.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
+        FindFence(eventData.Context)?.Transactions.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
 
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        ContextState.Find(eventData.Context)?.Fence?.OnSaving();
+        ContextState.Find(eventData.Context)?.Fence?.Entities.ResetSaveChecks();
         return result;
     }
 
@@ -102,9 +102,9 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         fence.OpenTracker.ExpectsOpenByEF = false;
 
         // The fence might have wrapped the previous command in a transaction that is still open. Commit it before the new one begins.
-        await fence.CommitIfReaderClosedAsync().ConfigureAwait(false);
-        await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
-        fence.OnTransactionStarting();
+        await fence.Hidden.CommitIfReaderClosedAsync().ConfigureAwait(false);
+        await fence.Recorder.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+        fence.Checker.Schema.OnTransactionStarting();
     }
 
     private static Task BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken)
@@ -113,6 +113,6 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
             return Task.CompletedTask;
 
         var state = ContextState.GetOrCreate(context);
-        return state.Fence?.BeforeCommitAsync(state.IsExposed, cancellationToken) ?? Task.CompletedTask;
+        return state.Fence?.Transactions.BeforeCommitAsync(state.IsExposed, cancellationToken) ?? Task.CompletedTask;
     }
 }

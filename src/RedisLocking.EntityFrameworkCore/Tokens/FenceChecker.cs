@@ -9,14 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// Checks the fencing tokens of one context's locks against their rows in the fence table. For each <see cref="RowCheck"/>, it selects the locks that need a
 /// database round trip, passes them to a <see cref="TokenComparison"/>, and handles database errors. The context's connection must be open.
 /// </summary>
-/// <remarks>
-/// <em>Recording</em> a token writes it to the lock's row, so that previous lock holders can no longer commit. A <em>hidden transaction</em> is one that
-/// the library begins around a single command that would otherwise autocommit.
-/// </remarks>
-/// <param name="connection">The connection of the context.</param>
-/// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
-/// <param name="warnings">The warnings of the context.</param>
-internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? idleLimit, FenceWarnings warnings)
+internal sealed class FenceChecker(IRelationalConnection connection, DbContextFencingOptions options, ApplicationInterceptors interceptors)
 {
     private bool _hasSkippedCheck;
     private PauseProtection? _pauseProtection;
@@ -37,22 +30,20 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
 
     public KnownRows KnownRows { get; } = new(connection);
 
-    public FenceWarnings Warnings => warnings;
+    public SchemaTracker Schema => field ??= new SchemaTracker(KnownRows, interceptors);
+
+    public FenceWarnings Warnings => field ??= new FenceWarnings(connection.Context, options.AnyContextRecordsTokenOnAcquire);
 
     public SnapshotWarning SnapshotWarning => field ??= new SnapshotWarning(this);
 
-    public PauseProtection PauseProtection => _pauseProtection ??= new PauseProtection(connection, Rows, idleLimit);
+    public PauseProtection PauseProtection => _pauseProtection ??= new PauseProtection(connection, Rows, options.IdleLimit);
 
     public TerminationDetector Terminations => field ??= new TerminationDetector(connection, this);
 
-    /// <summary>
-    /// Gets or sets a value indicating whether the application has had direct access to the connection since it was opened, so that it might have read in
-    /// another schema.
-    /// </summary>
-    public bool IsConnectionExposed { get; set; }
+    public ApplicationInterceptors Interceptors => interceptors;
 
     /// <summary>Gets a value indicating whether interceptors of the application can run between the check before a commit and that commit.</summary>
-    public bool HasInterceptors { get; init; }
+    public bool HasInterceptors => interceptors.ForCommands || interceptors.ForTransactions;
 
     /// <summary>Brings the fence rows of the locks into the state that <paramref name="check"/> requires.</summary>
     /// <exception cref="LockLostException">A row has a newer token. If the check has a transaction, that transaction can commit nothing.</exception>
@@ -111,6 +102,13 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             if (HasInterceptors)
                 check.Transaction?.UpdateGate.Open();
         }
+    }
+
+    /// <summary>Checks the tokens in the database without a transaction, even if this context has already recorded them.</summary>
+    public Task<CheckResult> RecheckAsync(LockSet locks, SqlEffect effect, CancellationToken cancellationToken)
+    {
+        KnownRows.Clear();
+        return EnsureRowStateAsync(locks, RowCheck.Record(transaction: null, effect), cancellationToken);
     }
 
     /// <inheritdoc cref="PauseProtection.BeforeConnectionClosesAsync"/>
@@ -201,7 +199,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         foreach (var held in locks)
         {
             if (reason == SkipReason.MissingTable)
-                warnings.OnMissingTable(held, check.Effect);
+                Warnings.OnMissingTable(held, check.Effect);
             else if (!check.Effect.Writes() && !Rows.GetLeaseState(held).IsRecorded)
                 held.HasUnprotectedRead = true;
         }

@@ -236,7 +236,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             return false;
 
         // The application might have read in any schema, so a token that was recorded elsewhere might not have protected that read.
-        if (checker.IsConnectionExposed)
+        if (checker.Schema.IsConnectionExposed)
             return held.WasRecorded;
 
         // If the token was recorded in this database and wasn't rolled back, the row probably lacks it because the context has switched to another schema.

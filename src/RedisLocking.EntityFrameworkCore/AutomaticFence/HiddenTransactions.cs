@@ -1,44 +1,59 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-// This part manages hidden transactions. The library begins one around a write that would otherwise autocommit, so that the fencing token check and the
-// write are atomic. See CommandTransaction. The fence rows store the latest fencing token that was recorded for each lock. The idle limit is a timeout
-// after which the database terminates an idle transaction.
-internal sealed partial class ContextFence
+/// <summary>Begins and ends the <see cref="CommandTransaction"/> that makes a token check atomic with a write that would otherwise autocommit.</summary>
+internal sealed class HiddenTransactions(IRelationalConnection connection, FenceChecker checker)
 {
-    private CommandTransaction? _hiddenTransaction;
+    private CommandTransaction? _current;
 
     // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
-    private AutomaticFenceTransaction? _hiddenTransactionOfSave;
+    private AutomaticFenceTransaction? _transactionOfSave;
+
+    /// <summary>Gets the hidden transaction of a command that is running or whose results are being read, or null.</summary>
+    public AutomaticFenceTransaction? Current => _current?.Guarded;
+
+    public void OnCommandFenced(CommandFacts facts) => _transactionOfSave = facts.Source == CommandSource.SaveChanges ? Current : null;
+
+    public void OnSaved() => _transactionOfSave = null;
+
+    /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>
+    public void OnSaveFailed() => _transactionOfSave?.HasFailedSave = true;
+
+    public void Reset()
+    {
+        _current = null;
+        _transactionOfSave = null;
+    }
 
     public void OnReaderOpened(DbCommand command, DbDataReader reader)
     {
-        if (_hiddenTransaction?.Command == command)
-            _hiddenTransaction.Reader = reader;
+        if (_current?.Command == command)
+            _current.Reader = reader;
     }
 
-    public bool HasHiddenTransaction(DbCommand command) => _hiddenTransaction?.Command == command;
+    public bool IsOpenFor(DbCommand command) => _current?.Command == command;
 
     /// <summary>Returns the exception to throw if a command has failed because it wrote in a transaction that the fence has made read-only.</summary>
     public LockLostException? FindRejection(DbCommand command, Exception failure)
     {
         var isReadOnlyError = failure is DbException { SqlState: FenceRows.ReadOnlyTransaction };
-        return isReadOnlyError && HasHiddenTransaction(command) ? _hiddenTransaction!.WriteRejection : null;
+        return isReadOnlyError && IsOpenFor(command) ? _current!.WriteRejection : null;
     }
 
     /// <summary>Commits the hidden transaction of the previous command if its reader is already closed.</summary>
     /// <remarks>With a retrying strategy, EF Core buffers all rows, but reports the end of the reader only after the application has used them.</remarks>
     public Task CommitIfReaderClosedAsync() =>
-        _hiddenTransaction?.Reader is { IsClosed: true } ? EndHiddenTransactionAsync(hasFailed: false) : Task.CompletedTask;
+        _current?.Reader is { IsClosed: true } ? EndAsync(hasFailed: false) : Task.CompletedTask;
 
     /// <inheritdoc cref="CommandTransaction.EndAsync"/>
-    public async Task EndHiddenTransactionAsync(bool hasFailed)
+    public async Task EndAsync(bool hasFailed)
     {
-        var hidden = Interlocked.Exchange(ref _hiddenTransaction, null);
+        var hidden = Interlocked.Exchange(ref _current, null);
         if (hidden is null)
             return;
 
@@ -48,9 +63,9 @@ internal sealed partial class ContextFence
             if (hidden.MayBeEndedByCommand && !hasFailed)
             {
                 // If the raw SQL has committed or rolled back the transaction, its later statements ran without the locks on the fence rows.
-                var isOpen = await _checker.Rows.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
+                var isOpen = await checker.Rows.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
                 if (!isOpen)
-                    Warnings.OnUnguardedSql();
+                    checker.Warnings.OnUnguardedSql();
             }
         }
         finally
@@ -60,23 +75,23 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>Wraps a command that would autocommit in a transaction that has locked the fence rows. Returns null if that isn't possible.</summary>
-    private async Task<AutomaticFenceTransaction?> BeginHiddenTransactionAsync(
+    public async Task<AutomaticFenceTransaction?> BeginAsync(
         DbCommand command, SqlEffect effect, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
     {
         // Record the tokens before the transaction begins, so that they remain recorded if the command fails.
-        var unrecorded = locks.FindAll(held => !_checker.Rows.GetLeaseState(held).IsRecorded);
-        await _checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
+        var unrecorded = locks.FindAll(held => !checker.Rows.GetLeaseState(held).IsRecorded);
+        await checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
 
         var hidden = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false);
         if (hidden is null)
         {
-            Warnings.OnUnguardedSql();
-            await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
+            checker.Warnings.OnUnguardedSql();
+            await checker.RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
             return null;
         }
 
         // Don't append the commit if the application has a command interceptor, which might append more SQL after it.
-        var includesCommit = _checker.Rows.Provider.CommitsInCommand && !interceptors.OfType<IDbCommandInterceptor>().Any();
+        var includesCommit = checker.Rows.Provider.CommitsInCommand && !checker.Interceptors.ForCommands;
 
         hidden.Guarded.DependOn(locks);
         var check = CheckTokensAsync(hidden.Guarded, effect, steps, includesCommit, cancellationToken);
@@ -87,7 +102,7 @@ internal sealed partial class ContextFence
         if (includesCommit)
             hidden.AppendCommit();
         hidden.MayBeEndedByCommand = steps.HasFlag(FenceSteps.WatchForCommit) && !includesCommit;
-        _hiddenTransaction = hidden;
+        _current = hidden;
         return hidden.Guarded;
     }
 
@@ -97,11 +112,11 @@ internal sealed partial class ContextFence
         // CommandRules omits the idle limit only for a query, whose rows are streamed to the application.
         var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);
         if (!isStreamed)
-            return CommitCheck.RunAsync(_checker, transaction, effect, cancellationToken);
+            return CommitCheck.RunAsync(checker, transaction, effect, cancellationToken);
 
         // The application's code runs between the rows, so the commit doesn't follow immediately unless the command includes it.
         var check = RowCheck.Lock(transaction, effect) with { IsCommitNext = includesCommit };
-        return _checker.EnsureRowStateAsync(transaction.Locks, check, cancellationToken);
+        return checker.EnsureRowStateAsync(transaction.Locks, check, cancellationToken);
     }
 
     /// <summary>
@@ -118,9 +133,9 @@ internal sealed partial class ContextFence
             {
                 // A raw query can call a function that writes. In a read-only transaction, the database rejects that.
                 var session = hidden.Guarded.FindSession(connection.DbConnection)!;
-                await _checker.Rows.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
+                await checker.Rows.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
                 var superseded = hidden.Guarded.Locks.First(held => !hidden.Guarded.HasLockedRow(held));
-                hidden.WriteRejection = _checker.Rows.CreateRejection(superseded);
+                hidden.WriteRejection = checker.Rows.CreateRejection(superseded);
             }
 
             usesTransaction = result != CheckResult.Skipped;

@@ -1,18 +1,23 @@
 using System.Reflection;
+using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-// This part keeps the token check of GetDbTransaction(), which is synchronous, from waiting for a connection pooler such as PgBouncer. Npgsql sends BEGIN
-// with the first statement of a transaction, so that statement waits for a server connection. If every thread of the pool blocks in it, the transactions
-// that have the server connections can't continue.
-//
-// The remedy is to await another statement first. That costs a round trip, and occupies a server connection from then on. If the handler then waits for
-// another system or a second connection, it can exceed the server's idle timeout or deadlock the pool. The remedy therefore applies only to an endpoint or
-// message type whose previous checks, behind a pooler, have directly followed the start of the transaction.
-internal sealed partial class ContextFence
+/// <summary>Keeps the synchronous token check of <c>GetDbTransaction()</c> from waiting for a connection pooler such as PgBouncer.</summary>
+/// <remarks>
+/// Npgsql sends BEGIN with the first statement of a transaction, so that statement waits for a server connection. If every thread of the pool blocks in it,
+/// the transactions that have the server connections can't continue.
+/// <para>
+/// The remedy is to await another statement first. That costs a round trip, and occupies a server connection from then on. If the handler then waits for
+/// another system or a second connection, it can exceed the server's idle timeout or deadlock the pool. The remedy therefore applies only to an endpoint or
+/// message type whose previous checks, behind a pooler, have directly followed the start of the transaction.
+/// </para>
+/// </remarks>
+internal sealed class PoolerWait(IRelationalConnection connection, FenceChecker checker, TransactionTracker transactions, BlockingRequests blockingRequests)
 {
     // Unlike a query, this statement creates no snapshot, and can precede SET TRANSACTION.
     private const string StatementWithoutEffect = "SHOW transaction_read_only";
@@ -25,13 +30,13 @@ internal sealed partial class ContextFence
     private static readonly TimeSpan MaxSchedulingDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Gets a value indicating whether the current request should call <see cref="WaitForServerConnectionAsync"/> in a new transaction.</summary>
-    public bool MayBlockOnPooler => options.BlockingRequests.ContainsCurrent;
+    public bool MayBlock => blockingRequests.ContainsCurrent;
 
     /// <summary>Waits until the pooler has assigned a server connection to the current transaction, if there is one.</summary>
     public async Task WaitForServerConnectionAsync(CancellationToken cancellationToken)
     {
         // Tenants of one context type can have different database providers.
-        if (!_checker.Rows.Provider.HasPoolers || GetCurrentTransaction() is not { HasSentStatement: false } transaction)
+        if (!checker.Rows.Provider.HasPoolers || transactions.GetCurrent() is not { HasSentStatement: false } transaction)
             return;
         if (transaction.FindSession(connection.DbConnection) is not { } session)
             return;
@@ -45,32 +50,29 @@ internal sealed partial class ContextFence
     /// <summary>Starts to measure the delay of the synchronous check. Call this wherever <see cref="WaitForServerConnectionAsync"/> could apply.</summary>
     public void OnTransactionAvailable()
     {
-        if (_transaction is { HasSentStatement: false } transaction)
+        if (transactions.Latest is { HasSentStatement: false } transaction)
             transaction.UnusedSince = ReadRequestClock();
     }
 
     /// <summary>Returns how long the handler has left its transaction unused, or null if that wasn't being measured.</summary>
     public TimeSpan? StopMeasuringDelay()
     {
-        var delay = _transaction?.UnusedSince?.Elapsed;
-        _transaction?.UnusedSince = null;
+        var delay = transactions.Latest?.UnusedSince?.Elapsed;
+        transactions.Latest?.UnusedSince = null;
         return delay;
     }
 
-    private static ClockReading? ReadRequestClock() =>
-        RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
-
     /// <summary>Performs a check whose caller blocks its thread, and logs a warning if it might have waited for a pooler for a long time.</summary>
-    private async Task CheckSynchronouslyAsync(LockSet locks, RowCheck check, TimeSpan? delay)
+    public async Task CheckSynchronouslyAsync(LockSet locks, RowCheck check, TimeSpan? delay)
     {
         if (delay > MaxSchedulingDelay)
-            options.BlockingRequests.OnDelayedCheck();
+            blockingRequests.OnDelayedCheck();
 
         var start = new ClockReading(locks[0].Time);
-        var needsServerConnection = _checker.Rows.Provider.HasPoolers && check.Transaction is not { HasSentStatement: true };
+        var needsServerConnection = checker.Rows.Provider.HasPoolers && check.Transaction is not { HasSentStatement: true };
         try
         {
-            await _checker.EnsureRowStateAsync(locks, check with { IsSynchronous = true }, CancellationToken.None).ConfigureAwait(false);
+            await checker.EnsureRowStateAsync(locks, check with { IsSynchronous = true }, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
@@ -79,6 +81,9 @@ internal sealed partial class ContextFence
         }
     }
 
+    private static ClockReading? ReadRequestClock() =>
+        RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
+
     private void OnThreadBlocked(HeldLock held, AutomaticFenceTransaction? transaction, TimeSpan duration, bool wasImmediate)
     {
         if (transaction?.SessionId is long sessionId)
@@ -86,11 +91,11 @@ internal sealed partial class ContextFence
             if (IsDirectConnectionTo(sessionId))
                 return;
             if (wasImmediate)
-                options.BlockingRequests.OnImmediateCheck();
+                blockingRequests.OnImmediateCheck();
         }
 
         if (duration >= LongBlockingTime)
-            held.Request.WarnOnce(FencingLog.ThreadBlockedByCheck, Warnings.ContextName);
+            held.Request.WarnOnce(FencingLog.ThreadBlockedByCheck, checker.Warnings.ContextName);
     }
 
     // A pooler gives its clients an invented process ID. NpgsqlConnection.ProcessID is public, but this package doesn't reference the driver.

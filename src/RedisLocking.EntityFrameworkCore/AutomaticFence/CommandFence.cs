@@ -1,23 +1,28 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.LateSaves;
+using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-// This part records and checks the fencing tokens before a single command, by performing the steps that CommandRules selects for it. Recording a token
-// writes it to the lock's row in the fence table, so that previous lock holders can no longer commit. A hidden transaction is one that the library begins
-// around a command that would otherwise autocommit. KnownRows caches the results of previous checks, so clearing it makes the next check query the
-// database.
-internal sealed partial class ContextFence
+/// <summary>Records or checks the fencing tokens before a single command, by performing the steps that <see cref="CommandRules"/> selects for it.</summary>
+internal sealed class CommandFence(
+    IRelationalConnection connection, FenceChecker checker, TransactionTracker transactions, HiddenTransactions hidden, LockedEntityTracker entities,
+    ConnectionOpenTracker openTracker)
 {
+    // A command under a lock can wait for the rows that a paused holder has written.
+    private PausedHolderWatch? _watch;
+
     /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
-    private bool IsIdle => RunningRequest.Innermost is null && _hiddenTransaction is null && !_entityTracker.HasUnsaved && GetCurrentTransaction() is null;
+    private bool IsIdle => RunningRequest.Innermost is null && hidden.Current is null && !entities.HasUnsaved && transactions.GetCurrent() is null;
 
     /// <summary>Provides an allocation-free fast path. Returns true if the command needs no fencing, and false if the caller must process it.</summary>
-    public bool TrySkipCommand(CommandSource source)
+    public bool TrySkip(CommandSource source)
     {
         if (!IsIdle)
             return false;
@@ -25,7 +30,7 @@ internal sealed partial class ContextFence
         OnCommand(locks: [], source);
 
         // The command isn't classified, so it might be raw SQL that selects another schema.
-        OnSchemaMayHaveChanged();
+        checker.Schema.OnMayHaveChanged();
         return true;
     }
 
@@ -37,22 +42,22 @@ internal sealed partial class ContextFence
     /// <param name="command">The command that is about to run.</param>
     /// <param name="facts">The facts that were known when EF Core created the command.</param>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c> of the current transaction.</param>
-    public async ValueTask<(CommandFacts Facts, LockSet Locks)> PrepareCommandAsync(DbCommand command, CommandFacts facts, bool isExposed)
+    public async ValueTask<(CommandFacts Facts, LockSet Locks)> PrepareAsync(DbCommand command, CommandFacts facts, bool isExposed)
     {
         var locks = HeldLock.FromCurrentFlow();
-        var transaction = GetCurrentTransaction();
+        var transaction = transactions.GetCurrent();
         transaction?.HasSentStatement = true;
         transaction?.UnusedSince = null;
         transaction?.IdleClock?.OnCommandStarting();
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
-            locks = locks.Union([.. _entityTracker.GetLocksOfUnsavedChanges(Warnings)]);
+            locks = locks.Union([.. entities.GetLocksOfUnsavedChanges(checker.Warnings)]);
 
-        await CommitIfReaderClosedAsync().ConfigureAwait(false);
-        if (_hiddenTransaction is not null)
+        await hidden.CommitIfReaderClosedAsync().ConfigureAwait(false);
+        if (hidden.Current is not null)
         {
             // The results of a previous command are still being read, so this command must use that command's transaction.
-            transaction = _hiddenTransaction.Guarded;
+            transaction = hidden.Current;
             command.Transaction = transaction.DriverTransaction;
         }
 
@@ -66,15 +71,15 @@ internal sealed partial class ContextFence
         if (!involvesLock)
         {
             // The other facts are expensive, and have no effect without a lock. Only track the snapshot, because the transaction might get a lock later.
-            if (transaction is { HasSnapshot: false } && _checker.Rows.UsesSnapshots(transaction))
+            if (transaction is { HasSnapshot: false } && checker.Rows.UsesSnapshots(transaction))
                 transaction.HasSnapshot = GetEffect(command, facts) != SqlEffect.Setting;
             return (facts, locks);
         }
 
         facts = facts with
         {
-            Transaction = GetTransactionKind(transaction, isExposed),
-            IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(Context),
+            Transaction = transactions.GetKind(transaction, isExposed),
+            IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(connection.Context),
             Effect = GetEffect(command, facts),
         };
         return (facts, locks);
@@ -88,10 +93,10 @@ internal sealed partial class ContextFence
         var effect = facts.Effect;
         AutomaticFenceTransaction? transaction = null;
         if (steps.HasFlag(FenceSteps.DependOnLocks))
-            transaction = _hiddenTransaction?.Guarded ?? _transaction;
+            transaction = hidden.Current ?? transactions.Latest;
         if (transaction is not null)
         {
-            DependOn(transaction, locks);
+            transactions.DependOn(transaction, locks);
             await transaction.WaitForRowUpdatesAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -104,7 +109,7 @@ internal sealed partial class ContextFence
         if (steps.HasFlag(FenceSteps.ForgetRowLocks))
             transaction!.ForgetRowLocks();
         if (steps.HasFlag(FenceSteps.ClearKnownRows))
-            OnSchemaMayHaveChanged();
+            checker.Schema.OnMayHaveChanged();
         WatchCommand(effect, locks);
     }
 
@@ -112,17 +117,32 @@ internal sealed partial class ContextFence
     /// <exception cref="LockLostException">A newer holder has recorded its token.</exception>
     public Task RecheckBeforeSaveAsync(CancellationToken cancellationToken)
     {
-        _entityTracker.ResetSaveChecks();
-        var locks = HeldLock.FromCurrentFlow().Union([.. _entityTracker.GetLocksOfUnsavedChanges(Warnings)]);
-        _checker.KnownRows.Clear();
-        return _checker.EnsureRowStateAsync(locks, RowCheck.Record(GetCurrentTransaction(), SqlEffect.Write), cancellationToken);
+        entities.ResetSaveChecks();
+        var locks = HeldLock.FromCurrentFlow().Union([.. entities.GetLocksOfUnsavedChanges(checker.Warnings)]);
+        checker.KnownRows.Clear();
+        return checker.EnsureRowStateAsync(locks, RowCheck.Record(transactions.GetCurrent(), SqlEffect.Write), cancellationToken);
+    }
+
+    /// <summary>Stops the watch of the current command, which has completed or no longer waits for a row.</summary>
+    public void StopWatching() => Interlocked.Exchange(ref _watch, null)?.Dispose();
+
+    /// <summary>Returns the exception that replaces the failure of a command if the fence or a termination has caused it, and otherwise null.</summary>
+    public LockException? ExplainFailure(DbCommand command, Exception failure) =>
+        hidden.FindRejection(command, failure) ?? checker.Terminations.Detect(hidden.Current ?? transactions.Latest, failure);
+
+    private void WatchCommand(SqlEffect effect, LockSet locks)
+    {
+        StopWatching();
+        var mayWaitForRows = effect is not (SqlEffect.Read or SqlEffect.Setting);
+        if (mayWaitForRows && locks.Count > 0)
+            _watch = checker.Rows.WatchForPausedHolder(locks);
     }
 
     private void WarnBeforeCommand(FenceSteps steps, LockSet locks, AutomaticFenceTransaction? transaction)
     {
         if (steps.HasFlag(FenceSteps.TrackRead))
-            Warnings.BeforeUnfencedRead(_transaction);
-        Warnings.BeforeCommand(locks, transaction, steps);
+            checker.Warnings.BeforeUnfencedRead(transactions.Latest);
+        checker.Warnings.BeforeCommand(locks, transaction, steps);
     }
 
     /// <summary>Performs the steps that access the database. Returns the transaction that the command runs in, which can be a new hidden one.</summary>
@@ -131,34 +151,34 @@ internal sealed partial class ContextFence
         CancellationToken cancellationToken)
     {
         if (steps.HasFlag(FenceSteps.RecheckToken))
-            await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
+            await checker.RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
         if (steps.HasFlag(FenceSteps.RestartTransaction))
             await RestartTransactionIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
 
         // Beginning a hidden transaction also records the tokens.
         if (steps.HasFlag(FenceSteps.BeginTransaction))
-            transaction = await BeginHiddenTransactionAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
+            transaction = await hidden.BeginAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
         else if (steps.HasFlag(FenceSteps.RecordToken))
-            await _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.LockRow))
-            await _checker.EnsureRowStateAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await checker.EnsureRowStateAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Write && transaction is { IsHidden: false })
-            await _checker.PauseProtection.BeforeWriteAsync(transaction, cancellationToken).ConfigureAwait(false);
+            await checker.PauseProtection.BeforeWriteAsync(transaction, cancellationToken).ConfigureAwait(false);
         return transaction;
     }
 
-    private void OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
+    private void OnCommand(LockSet locks, CommandSource source)
     {
-        var completedRequest = _entityTracker.OnCommand(locks, source);
+        var completedRequest = entities.OnCommand(locks, source);
         if (completedRequest is not null)
-            Warnings.OnWriteAfterRequest(completedRequest);
+            checker.Warnings.OnWriteAfterRequest(completedRequest);
 
-        OpenTracker.ExpectsOpenByEF = false;
+        openTracker.ExpectsOpenByEF = false;
 
         // A migration opens the connection in the same way as the application does, so it can only be recognized when it sends its first command.
         if (source == CommandSource.Migrations)
-            OpenTracker.IsOpenedByApplication = false;
+            openTracker.IsOpenedByApplication = false;
     }
 
     private void TrackWrite(AutomaticFenceTransaction? transaction, SqlEffect effect, LockSet locks)
@@ -166,7 +186,7 @@ internal sealed partial class ContextFence
         transaction?.OnWrite(effect);
         foreach (var held in locks.Where(static held => !held.HasIndependentCommits))
             held.WrittenIn = transaction;
-        Warnings.OnWriteChecked(locks);
+        checker.Warnings.OnWriteChecked(locks);
     }
 
     private void TrackEffect(CommandFacts facts, LockSet locks)
@@ -181,34 +201,8 @@ internal sealed partial class ContextFence
                 held.HasWritten = true;
         }
 
-        _hiddenTransactionOfSave = facts.Source == CommandSource.SaveChanges ? _hiddenTransaction?.Guarded : null;
-        if (_transaction is { } transaction)
-            TrackEffectOnTransaction(transaction, facts);
-    }
-
-    private void TrackEffectOnTransaction(AutomaticFenceTransaction transaction, CommandFacts facts)
-    {
-        var effect = facts.Effect;
-
-        // If an enclosing request has a lock, the write of a [Fenced] handler is also committed under that lock.
-        if (facts.IsInFencedDatabase && effect.Writes())
-            transaction.OnWrite(SqlEffect.RawWrite);
-
-        // A command that changes a setting can make the transaction read-only, or select a schema without the fence table. The next check must
-        // therefore determine again whether the table can be used.
-        if (effect == SqlEffect.Setting)
-            transaction.CanUseFenceTable = false;
-        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase)
-            transaction.HasSnapshot = _checker.Rows.UsesSnapshots(transaction);
-    }
-
-    private TransactionKind GetTransactionKind(AutomaticFenceTransaction? transaction, bool isExposed)
-    {
-        if (transaction?.FindSession(connection.DbConnection) is null)
-            return TransactionKind.None;
-        if (transaction.DriverTransaction is null)
-            return TransactionKind.OfScope;
-        return isExposed ? TransactionKind.Exposed : TransactionKind.OfContext;
+        hidden.OnCommandFenced(facts);
+        transactions.OnLockedCommand(facts);
     }
 
     private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch
@@ -217,15 +211,8 @@ internal sealed partial class ContextFence
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
         CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,
-        _ => _checker.Rows.GetEffect(command.CommandText),
+        _ => checker.Rows.GetEffect(command.CommandText),
     };
-
-    /// <summary>Checks the tokens in the database without a transaction, even if this context has already recorded them.</summary>
-    private Task<CheckResult> RecheckAsync(LockSet locks, SqlEffect effect, CancellationToken cancellationToken)
-    {
-        _checker.KnownRows.Clear();
-        return _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction: null, effect), cancellationToken);
-    }
 
     // After a deadlock or an implicit commit, MySQL autocommits each later write, which bypasses the check before the commit. A new transaction prevents that.
     private async Task RestartTransactionIfEndedAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
@@ -235,12 +222,12 @@ internal sealed partial class ContextFence
         if (!isFenced)
             return;
 
-        var isOpen = await _checker.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
+        var isOpen = await checker.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
         if (isOpen)
             return;
 
         transaction.ForgetRowLocks();
-        _checker.KnownRows.Clear();
+        checker.KnownRows.Clear();
         await session.ExecuteAsync("START TRANSACTION", [], cancellationToken).ConfigureAwait(false);
     }
 }
