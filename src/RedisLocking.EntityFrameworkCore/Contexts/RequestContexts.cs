@@ -11,16 +11,16 @@ internal sealed class RequestContexts
 
     private static readonly ConditionalWeakTable<RunningRequest, RequestContexts> ByRequest = [];
 
-    private readonly HashSet<WeakReference<ContextState>> _contexts = [];
+    private readonly HashSet<WeakReference<ContextRequests>> _contexts = [];
 
     // The collected contexts are removed whenever the count has doubled, so that the average cost of adding one is constant.
     private int _cleanupCount = MinCleanupCount;
     private bool _isSubscribed;
 
-    public static void Add(RunningRequest request, WeakReference<ContextState> context) =>
+    public static void Add(RunningRequest request, WeakReference<ContextRequests> context) =>
         ByRequest.GetOrAdd(request, static _ => new RequestContexts()).AddCore(request, context);
 
-    public static void Remove(RunningRequest request, WeakReference<ContextState> context)
+    public static void Remove(RunningRequest request, WeakReference<ContextRequests> context)
     {
         if (!ByRequest.TryGetValue(request, out var used))
             return;
@@ -29,7 +29,7 @@ internal sealed class RequestContexts
             used._contexts.Remove(context);
     }
 
-    private void AddCore(RunningRequest request, WeakReference<ContextState> context)
+    private void AddCore(RunningRequest request, WeakReference<ContextRequests> context)
     {
         lock (_contexts)
         {
@@ -49,14 +49,14 @@ internal sealed class RequestContexts
     private void Notify(RunningRequest request)
     {
         // A context calls this class while it holds its own lock, so it must not be notified under the lock of the set.
-        WeakReference<ContextState>[] references;
+        WeakReference<ContextRequests>[] references;
         lock (_contexts)
             references = [.. _contexts];
 
         foreach (var reference in references)
         {
-            if (reference.TryGetTarget(out var state))
-                state.OnRequestCompleting(request);
+            if (reference.TryGetTarget(out var context))
+                context.OnRequestCompleting(request);
         }
     }
 }
