@@ -32,11 +32,11 @@ internal sealed class ContextRequests(ContextState state)
             foreach (var request in RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.ContainsKey(request)))
             {
                 Subscribe_NeedsLock(request, isTransactionStart);
-                state.OnFirstUse(request, changedEntity);
+                state.Fenced?.OnFirstUse_NeedsLock(request, changedEntity);
             }
         }
 
-        state.OnUse();
+        state.Fenced?.OnUse();
     }
 
     /// <summary>Reports that a request that has used the context completes, or that its sender has stopped waiting for it.</summary>
@@ -50,7 +50,7 @@ internal sealed class ContextRequests(ContextState state)
             // If only the sender has stopped waiting, this method runs again when the handler completes.
             if (request is { HasOutlivedCaller: true, HasEnded: false })
             {
-                state.TrackAbandonedHandler(request);
+                state.Fenced?.Releases.OnRequestAbandoned_NeedsLock(request);
                 return;
             }
 
@@ -61,8 +61,8 @@ internal sealed class ContextRequests(ContextState state)
             if (openTransaction is null)
                 _ = state.LatestTransaction?.DeferredLeases.ReleaseAsync();
 
-            if (state.Fence is not null)
-                state.DeferReleaseIfNeeded(request, state.GetOwnership(request), openTransaction);
+            if (state.Fenced is { } fenced)
+                fenced.Releases.OnRequestCompleted_NeedsLock(request, state.GetOwnership(request), openTransaction);
             else if (openTransaction is not null && !state.IsGuardedBy(request.Lease!))
                 request.WarnOfOpenTransaction($"a transaction of {state.Context.GetType().Name}");
         }

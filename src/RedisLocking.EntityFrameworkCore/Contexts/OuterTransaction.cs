@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
+using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Commits;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
 using RedisLocking.Sql;
@@ -58,17 +59,19 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         get
         {
             IsExposed = true;
-            if (state.Fence is not null && IsOpen)
-                state.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
+            if (state.Fenced is { } fenced && IsOpen)
+                fenced.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
             return base.Instance;
         }
     }
 
     protected override GuardedTransaction? Guarded => state.Guarded is { } guarded && guarded.Represents(Inner) ? guarded : null;
 
-    private LockException? Termination => state.Fence?.Checker.Terminations.Find(Inner);
+    private ContextFence? Fence => state.Fenced?.Fence;
 
-    private bool IsRolledBackByFence => state.Fence?.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
+    private LockException? Termination => Fence?.Checker.Terminations.Find(Inner);
+
+    private bool IsRolledBackByFence => Fence?.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
@@ -176,7 +179,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     // Disposing an open transaction rolls it back, but EF Core doesn't report that failure to the interceptors.
     private void ThrowIfTerminated(DbException failure)
     {
-        if (state.Fence?.Transactions.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
+        if (Fence?.Transactions.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
             throw termination;
     }
 

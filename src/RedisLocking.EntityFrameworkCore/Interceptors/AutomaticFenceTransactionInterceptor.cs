@@ -57,7 +57,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
 
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        ContextState.Find(eventData.Context)?.Fence?.Entities.ResetSaveChecks();
+        FencedContext.Find(eventData.Context)?.Fence.Entities.ResetSaveChecks();
         return result;
     }
 
@@ -68,14 +68,14 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
     // A synchronous save doesn't wait for the release of the locks, just as a synchronous Dispose of a transaction doesn't.
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
-        _ = ContextState.Find(eventData.Context)?.AfterSaveAsync();
+        _ = FencedContext.Find(eventData.Context)?.Releases.AfterSaveAsync();
         return result;
     }
 
     public ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) =>
-        WaitAsync(ContextState.Find(eventData.Context)?.AfterSaveAsync(), result);
+        WaitAsync(FencedContext.Find(eventData.Context)?.Releases.AfterSaveAsync(), result);
 
-    public void SaveChangesFailed(DbContextErrorEventData eventData) => ContextState.Find(eventData.Context)?.Fence?.OnSaveFailed();
+    public void SaveChangesFailed(DbContextErrorEventData eventData) => FencedContext.Find(eventData.Context)?.Fence.OnSaveFailed();
 
     public Task SaveChangesFailedAsync(DbContextErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -107,12 +107,6 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         fence.Checker.Schema.OnTransactionStarting();
     }
 
-    private static Task BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken)
-    {
-        if (context is null)
-            return Task.CompletedTask;
-
-        var state = ContextState.GetOrCreate(context);
-        return state.Fence?.Transactions.BeforeCommitAsync(state.IsExposed, cancellationToken) ?? Task.CompletedTask;
-    }
+    private static Task BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken) =>
+        FencedContext.From(context) is { } fenced ? fenced.Fence.Transactions.BeforeCommitAsync(fenced.State.IsExposed, cancellationToken) : Task.CompletedTask;
 }

@@ -123,7 +123,6 @@ public static class DbContextLockExtensions
         if (context.GetService<IDbContextTransactionManager>() is not FencingTransactionManager)
             return null;
 
-        var state = ContextState.GetOrCreate(context);
-        return state.Fence is null ? null : state.GetUnitOfWork(services);
+        return FencedContext.From(context)?.GetUnitOfWork(services);
     }
 }

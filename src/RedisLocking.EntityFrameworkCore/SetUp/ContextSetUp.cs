@@ -25,7 +25,7 @@ internal static class ContextSetUp
                 + $"Remove that registration, or guard the transactions with {nameof(SqlFence)} instead of AddFence.");
         }
 
-        if (needsAutomaticFence && ContextState.GetOrCreate(context).Fence is null)
+        if (needsAutomaticFence && FencedContext.From(context) is null)
             throw CreateOptionsIgnoredException(context, alternative: "");
         if (manager is not FencingTransactionManager)
             throw CreateOptionsIgnoredException(context, alternative: ", or call UseFencing() where you build its options");
