@@ -46,9 +46,7 @@ internal sealed class CommandFence(
     {
         var locks = HeldLock.FromCurrentFlow();
         var transaction = transactions.GetCurrent();
-        transaction?.HasSentStatement = true;
-        transaction?.UnusedSince = null;
-        transaction?.IdleClock?.OnCommandStarting();
+        transaction?.OnCommandStarting();
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
             locks = locks.Union([.. entities.GetLocksOfUnsavedChanges(checker.Warnings)]);
@@ -71,8 +69,8 @@ internal sealed class CommandFence(
         if (!involvesLock)
         {
             // The other facts are expensive, and have no effect without a lock. Only track the snapshot, because the transaction might get a lock later.
-            if (transaction is { HasSnapshot: false } && checker.Rows.UsesSnapshots(transaction))
-                transaction.HasSnapshot = GetEffect(command, facts) != SqlEffect.Setting;
+            if (transaction is { HasSnapshot: false } && checker.Rows.UsesSnapshots(transaction) && GetEffect(command, facts) != SqlEffect.Setting)
+                transaction.OnSnapshotCreated();
             return (facts, locks);
         }
 
@@ -174,18 +172,16 @@ internal sealed class CommandFence(
         if (completedRequest is not null)
             checker.Warnings.OnWriteAfterRequest(completedRequest);
 
-        openTracker.ExpectsOpenByEF = false;
-
-        // A migration opens the connection in the same way as the application does, so it can only be recognized when it sends its first command.
+        openTracker.OnNoOperationPending();
         if (source == CommandSource.Migrations)
-            openTracker.IsOpenedByApplication = false;
+            openTracker.OnMigrationCommand();
     }
 
     private void TrackWrite(AutomaticFenceTransaction? transaction, SqlEffect effect, LockSet locks)
     {
         transaction?.OnWrite(effect);
-        foreach (var held in locks.Where(static held => !held.HasIndependentCommits))
-            held.WrittenIn = transaction;
+        foreach (var held in locks)
+            held.OnWriteChecked(transaction);
         checker.Warnings.OnWriteChecked(locks);
     }
 
@@ -193,13 +189,10 @@ internal sealed class CommandFence(
     {
         var effect = facts.Effect;
         var mayRead = effect is not (SqlEffect.Setting or SqlEffect.PartialRollback or SqlEffect.Write);
-        foreach (var held in locks)
-        {
-            if (mayRead)
-                held.HasRead = true;
-            if (effect.Writes())
-                held.HasWritten = true;
-        }
+        if (mayRead)
+            locks.ForEach(static held => held.OnRead());
+        if (effect.Writes())
+            locks.ForEach(static held => held.OnWrite());
 
         hidden.OnCommandFenced(facts);
         transactions.OnLockedCommand(facts);

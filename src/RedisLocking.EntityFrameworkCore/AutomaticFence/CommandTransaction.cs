@@ -79,7 +79,8 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
             var canCommit = Guarded.Rejection is null && LocalTransaction.Find(local) is not null;
             if (canCommit)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
-            Guarded.HasCommitted = !hasFailed;
+            if (!hasFailed)
+                Guarded.OnCommitted();
         }
         catch (Exception failure) when (hasFailed && SqlSession.IsConnectionFailure(failure))
         {

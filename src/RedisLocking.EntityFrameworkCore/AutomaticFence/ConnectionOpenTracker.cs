@@ -20,23 +20,36 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     private readonly IConcurrencyDetector _detector = (IConcurrencyDetector)ActivatorUtilities.CreateInstance(services, DefaultDetectorType);
     private readonly bool _detectsOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
     private int _runningOperationCount;
+    private bool _expectsOpenByEF;
 
-    /// <summary>Gets or sets whether EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
-    public bool ExpectsOpenByEF { get; set; }
+    /// <summary>Gets whether EF Core is opening the connection, for its own operation or for the application's <c>OpenConnection</c> call.</summary>
+    public bool IsOpeningThroughEF { get; private set; }
 
-    /// <summary>Gets or sets whether EF Core is opening the connection, for its own operation or for the application's <c>OpenConnection</c> call.</summary>
-    public bool IsOpeningThroughEF { get; set; }
-
-    /// <summary>Gets or sets whether the application has opened the connection, and it is still open.</summary>
-    public bool IsOpenedByApplication { get; set; }
+    /// <summary>Gets whether the application has opened the connection, and it is still open.</summary>
+    public bool IsOpenedByApplication { get; private set; }
 
     // If thread safety checks are disabled, EF Core doesn't call the detector. Whenever EF Core opens the connection, it's then assumed to do so for its
     // own operation.
-    private bool IsOpeningForEFOperation => IsOpeningThroughEF && (ExpectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
+    private bool IsOpeningForEFOperation => IsOpeningThroughEF && (_expectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
 
     /// <summary>Indicates that EF Core, not the application, is about to open the connection.</summary>
     /// <remarks>This method is static because a HiLo value generator creates its command without a reference to the context.</remarks>
     public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
+
+    /// <summary>Reports that EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
+    public void OnOperationPending() => _expectsOpenByEF = true;
+
+    /// <summary>Reports that the pending operation has its connection, or was abandoned.</summary>
+    public void OnNoOperationPending() => _expectsOpenByEF = false;
+
+    public void OnOpeningThroughEF() => IsOpeningThroughEF = true;
+
+    public void OnOpeningEnded() => IsOpeningThroughEF = false;
+
+    /// <summary>Reports a command of a migration, which opens the connection in the same way as the application does.</summary>
+    public void OnMigrationCommand() => IsOpenedByApplication = false;
+
+    public void OnClosed() => IsOpenedByApplication = false;
 
     /// <summary>Updates <see cref="IsOpenedByApplication"/> after the connection has opened.</summary>
     public void OnOpened(DbConnection connection)

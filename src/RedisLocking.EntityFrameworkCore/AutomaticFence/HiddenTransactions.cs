@@ -22,7 +22,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     public void OnSaved() => _transactionOfSave = null;
 
     /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>
-    public void OnSaveFailed() => _transactionOfSave?.HasFailedSave = true;
+    public void OnSaveFailed() => _transactionOfSave?.OnSaveFailed();
 
     public void Reset()
     {

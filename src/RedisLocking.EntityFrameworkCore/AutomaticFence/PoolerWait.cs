@@ -41,24 +41,24 @@ internal sealed class PoolerWait(IRelationalConnection connection, FenceChecker 
         if (transaction.FindSession(connection.DbConnection) is not { } session)
             return;
 
-        transaction.HasSentStatement = true;
+        transaction.OnStatementSent();
         session.CommandTimeout = connection.CommandTimeout;
         await session.ExecuteAsync(StatementWithoutEffect, [], cancellationToken).ConfigureAwait(false);
-        transaction.UnusedSince = ReadRequestClock();
+        transaction.OnUnusedSince(ReadRequestClock());
     }
 
     /// <summary>Starts to measure the delay of the synchronous check. Call this wherever <see cref="WaitForServerConnectionAsync"/> could apply.</summary>
     public void OnTransactionAvailable()
     {
         if (transactions.Latest is { HasSentStatement: false } transaction)
-            transaction.UnusedSince = ReadRequestClock();
+            transaction.OnUnusedSince(ReadRequestClock());
     }
 
     /// <summary>Returns how long the handler has left its transaction unused, or null if that wasn't being measured.</summary>
     public TimeSpan? StopMeasuringDelay()
     {
         var delay = transactions.Latest?.UnusedSince?.Elapsed;
-        transactions.Latest?.UnusedSince = null;
+        transactions.Latest?.OnUnusedSince(time: null);
         return delay;
     }
 

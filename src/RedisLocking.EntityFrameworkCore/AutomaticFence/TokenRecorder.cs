@@ -44,8 +44,7 @@ internal sealed class TokenRecorder(
             transactions.DependOn(transaction, locks);
 
         // From now on, the handler can read through connections that the fence doesn't see.
-        foreach (var held in locks)
-            held.HasRead = true;
+        locks.ForEach(static held => held.OnRead());
         await checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
     }
 

@@ -15,7 +15,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     {
         foreach (var held in HeldLock.From(request))
         {
-            held.IsNeededAfterRequest = true;
+            held.OnNeededAfterRequest();
             transactions.Latest?.InnerLocks.Enqueue(held);
 
             // A lease that is reused from a previous request might have been acquired before the snapshot was created.
@@ -101,8 +101,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         checker.Schema.OnConnectionExposed(transaction.Locks);
 
         // The fence won't see the application's writes, so assume that it makes some.
-        foreach (var held in transaction.Locks)
-            held.HasWritten = true;
+        transaction.Locks.ForEach(static held => held.OnWrite());
     }
 
     /// <summary>Checks the tokens and locks the fence rows again, because the rollback releases the row locks that were acquired after the savepoint.</summary>
@@ -124,12 +123,16 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     }
 
     /// <summary>Stores the outcome of an EF Core transaction, and removes its idle limit. The connection must still be open.</summary>
-    public Task AfterTransactionAsync(bool hasCommitted)
+    public async Task AfterTransactionAsync(bool hasCommitted)
     {
-        transactions.Latest?.HasCommitted |= hasCommitted;
-        if (transactions.Latest is { Locks.Count: > 0 })
-            transactions.Latest.UpdateGate.Open();
-        return transactions.Latest?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
+        if (transactions.Latest is not { } transaction)
+            return;
+
+        if (hasCommitted)
+            transaction.OnCommitted();
+        if (transaction.Locks.Count > 0)
+            transaction.UpdateGate.Open();
+        await transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns the exception to throw if an operation on a transaction has failed because the database terminated it, and otherwise null.</summary>

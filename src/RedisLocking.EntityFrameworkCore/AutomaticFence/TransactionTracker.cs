@@ -55,12 +55,10 @@ internal sealed class TransactionTracker(IRelationalConnection connection, Fence
         if (facts.IsInFencedDatabase && facts.Effect.Writes())
             transaction.OnWrite(SqlEffect.RawWrite);
 
-        // A command that changes a setting can make the transaction read-only, or select a schema without the fence table. The next check must
-        // therefore determine again whether the table can be used.
         if (facts.Effect == SqlEffect.Setting)
-            transaction.CanUseFenceTable = false;
-        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase)
-            transaction.HasSnapshot = checker.Rows.UsesSnapshots(transaction);
+            transaction.OnSettingChanged();
+        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase && checker.Rows.UsesSnapshots(transaction))
+            transaction.OnSnapshotCreated();
     }
 
     public void Reset()

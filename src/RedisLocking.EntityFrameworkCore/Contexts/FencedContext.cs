@@ -147,7 +147,7 @@ internal sealed class FencedContext(ContextState state, ContextFence fence)
 
     public async Task WithOpenConnectionAsync(Func<CancellationToken, Task> action, CancellationToken cancellationToken)
     {
-        fence.OpenTracker.ExpectsOpenByEF = true;
+        fence.OpenTracker.OnOperationPending();
         await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -155,7 +155,7 @@ internal sealed class FencedContext(ContextState state, ContextFence fence)
         }
         finally
         {
-            fence.OpenTracker.ExpectsOpenByEF = false;
+            fence.OpenTracker.OnNoOperationPending();
             await state.Connection.CloseAsync().ConfigureAwait(false);
         }
     }

@@ -30,10 +30,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     /// <summary>Gets the leases whose release is deferred until the transaction ends.</summary>
     public DeferredLeaseSet DeferredLeases { get; } = new();
 
-    /// <summary>
-    /// Gets or sets whether the application has the underlying <see cref="DbTransaction"/>, with which it can write and commit without EF Core.
-    /// </summary>
-    public bool IsExposed { get; set; }
+    /// <summary>Gets whether the application has the underlying <see cref="DbTransaction"/>, with which it can write and commit without EF Core.</summary>
+    public bool IsExposed { get; private set; }
 
     /// <summary>Gets whether the transaction is still open according to both EF Core and the database driver.</summary>
     public bool IsOpen => !DeferredLeases.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
@@ -58,7 +56,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     {
         get
         {
-            IsExposed = true;
+            OnExposed();
             if (state.Fenced is { } fenced && IsOpen)
                 fenced.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
             return base.Instance;
@@ -72,6 +70,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     private LockException? Termination => Fence?.Checker.Terminations.Find(Inner);
 
     private bool IsRolledBackByFence => Fence?.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
+
+    public void OnExposed() => IsExposed = true;
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 

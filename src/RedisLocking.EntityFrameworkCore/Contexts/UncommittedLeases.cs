@@ -41,17 +41,15 @@ internal sealed class UncommittedLeases
         lock (_entries)
         {
             foreach (var held in locks)
-                held.PreviousLeases = FindPending(held.Entry.Name)?.Leases.FindAll(other => other.Entry.Token < held.Entry.Token) ?? [];
+                held.OnReacquired(FindPending(held.Entry.Name)?.Leases.FindAll(other => other.Entry.Token < held.Entry.Token) ?? []);
         }
     }
 
     private void AddLease(HeldLock held, IReadOnlyList<PendingCommit> commits)
     {
         var previous = FindPending(held.Entry.Name) ?? new LockEntry([], []);
-
-        // A lease with a successor has been replaced by a newer one. Clear its links, so that a loop in one scope doesn't retain every lease.
         foreach (var replaced in previous.Leases.Where(static other => other.HasSuccessor))
-            replaced.PreviousLeases = [];
+            replaced.OnReplaced();
 
         // The commits of a replaced lease remain, because they now depend on its successor.
         var leases = previous.Leases.Where(other => !other.HasSuccessor && other != held).Append(held);

@@ -49,7 +49,7 @@ internal sealed class JoinedContexts(GuardedTransaction guarded)
     {
         try
         {
-            history.IsGuarded = true;
+            history.OnGuarded();
             history.OnRejection = guarded.SetFailure;
             var unsaved = TrackedEntities.GetUnsaved(history.Context);
             if (unsaved.Count == 0)

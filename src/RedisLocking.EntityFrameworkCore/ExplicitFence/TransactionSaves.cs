@@ -20,12 +20,14 @@ internal sealed class TransactionSaves(DbContext context)
     public SavedMembers Saved { get; private set; } = new();
 
     /// <summary>
-    /// Gets or sets whether a save has failed or a savepoint was rolled back, so that the change tracker might have values that the database doesn't.
+    /// Gets whether a save has failed or a savepoint was rolled back, so that the change tracker might have values that the database doesn't.
     /// </summary>
-    public bool HasUndoneWrites { get; set; }
+    public bool HasUndoneWrites { get; private set; }
 
     /// <summary>Gets the entities whose changes the application has abandoned, because a save failed or a savepoint was rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
+
+    public void OnHandlerStarting() => HasUndoneWrites = false;
 
     public void OnSavepointCreated(string name)
     {

@@ -99,7 +99,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         if (fence is null)
             return;
 
-        fence.OpenTracker.ExpectsOpenByEF = false;
+        fence.OpenTracker.OnNoOperationPending();
 
         // The fence might have wrapped the previous command in a transaction that is still open. Commit it before the new one begins.
         await fence.Hidden.CommitIfReaderClosedAsync().ConfigureAwait(false);

@@ -44,17 +44,23 @@ internal sealed class AbandonedHandler : IDisposable
     public RunningRequest Request { get; }
 
     /// <summary>
-    /// Gets or sets whether the next save is fenced if it writes one of the handler's entities. That's the case if the handler had changes when it was
+    /// Gets whether the next save is fenced if it writes one of the handler's entities. That's the case if the handler had changes when it was
     /// abandoned, or has used the context since its last save. Any other change might be the sender's, which must not be rejected.
     /// </summary>
-    public bool IsFenced { get; set; }
+    public bool IsFenced { get; private set; }
 
-    /// <summary>Gets or sets whether the sender has used the context for another message.</summary>
-    public bool HasLaterMessage { get; set; }
+    /// <summary>Gets whether the sender has used the context for another message.</summary>
+    public bool HasLaterMessage { get; private set; }
 
     public bool IsUnlocked => HeldLock.From(Request).Any(static held => held.IsLost || held.Lease is LockLease { WasReleasedIntact: true });
 
     public bool IsInCurrentFlow => RunningRequest.FindIncludingEnded(request => request == Request) is not null;
+
+    public void OnUsedContext() => IsFenced = true;
+
+    public void OnNoUnsavedChanges() => IsFenced = false;
+
+    public void OnLaterMessage() => HasLaterMessage = true;
 
     public bool Owns(object entity) => !_entitiesOfSender.TryGetValue(entity, out _);
 

@@ -26,7 +26,7 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
     public void OnFirstUse(RunningRequest message, object? changedEntity)
     {
         foreach (var handler in _handlers.Where(static handler => !handler.IsInCurrentFlow))
-            handler.HasLaterMessage = true;
+            handler.OnLaterMessage();
 
         var entries = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context));
         if (changedEntity is not null)
@@ -64,7 +64,7 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
             return;
 
         foreach (var handler in _handlers.Where(static handler => handler is { Request.HasEnded: false, IsInCurrentFlow: true }))
-            handler.IsFenced = true;
+            handler.OnUsedContext();
     }
 
     /// <summary>Returns the locks that fence a save of these entities. Logs a warning if it writes a handler's entity with neither lock nor fence.</summary>
@@ -87,7 +87,7 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
     {
         foreach (var handler in _handlers.Where(handler => !unsavedEntities.Any(handler.Owns)))
         {
-            handler.IsFenced = false;
+            handler.OnNoUnsavedChanges();
             if (handler.Request.HasEnded)
                 Remove(handler);
         }

@@ -86,7 +86,7 @@ internal sealed class LockedEntityTracker(DbContext context)
 
     /// <summary>Watches for a late save. Call this before each command.</summary>
     /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
-    public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
+    public RunningRequest? OnCommand(LockSet locks, CommandSource source)
     {
         // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
         // that the enclosing requests already held, or if changes that the completed request might have made remain unsaved.
@@ -113,7 +113,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     }
 
     /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
-    public bool TrackUnsavedChanges(RunningRequest request, List<HeldLock> locks)
+    public bool TrackUnsavedChanges(RunningRequest request, LockSet locks)
     {
         try
         {
@@ -126,11 +126,11 @@ internal sealed class LockedEntityTracker(DbContext context)
     }
 
     /// <summary>Does the same as <see cref="TrackUnsavedChanges"/> for a context that might be in use on another thread.</summary>
-    public bool TrackUnsavedChangesWithoutDetection(RunningRequest request, List<HeldLock> locks) =>
+    public bool TrackUnsavedChangesWithoutDetection(RunningRequest request, LockSet locks) =>
         TrackUnsaved(request, locks, EntryReader.FindUnsaved(context));
 
     /// <summary>Does the same as <see cref="TrackUnsavedChangesWithoutDetection"/>, but also finds the changes to navigations.</summary>
-    public bool TrackPossibleChanges(RunningRequest request, List<HeldLock> locks) =>
+    public bool TrackPossibleChanges(RunningRequest request, LockSet locks) =>
         TrackUnsaved(request, locks, ChangedEntities.FindWithRelated(context));
 
     // Removes the locks whose changes are no longer pending.
@@ -153,7 +153,7 @@ internal sealed class LockedEntityTracker(DbContext context)
             ImmutableInterlocked.Update(ref _priorChanges, static current => current.RemoveRange(RunningRequest.InCurrentFlow()));
     }
 
-    private bool TrackUnsaved(RunningRequest request, List<HeldLock> locks, HashSet<object> entities)
+    private bool TrackUnsaved(RunningRequest request, LockSet locks, HashSet<object> entities)
     {
         // The prior changes can include one that the call made before it first used the context. After a rejection, that change must not be stored.
         ImmutableInterlocked.TryRemove(ref _priorChanges, request, out var prior);
@@ -172,10 +172,9 @@ internal sealed class LockedEntityTracker(DbContext context)
         return true;
     }
 
-    private void AddUnsaved(List<HeldLock> locks, HashSet<object> entities, bool isUncertain)
+    private void AddUnsaved(LockSet locks, HashSet<object> entities, bool isUncertain)
     {
-        foreach (var held in locks)
-            held.IsNeededAfterRequest = true;
+        locks.ForEach(static held => held.OnNeededAfterRequest());
 
         var added = locks.Select(held => new UnsavedChanges(held, entities, isUncertain));
         ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced).AddRange(added));

@@ -11,9 +11,8 @@ internal sealed class RequestChanges(DbContext context, LockedEntityTracker enti
     /// <summary>Starts to fence the changes of a handler whose sender has stopped waiting for it, whoever saves them.</summary>
     public void OnRequestAbandoned(RunningRequest request)
     {
-        List<HeldLock> locks = [.. HeldLock.From(request)];
-        foreach (var held in locks)
-            held.IsNeededAfterRequest = true;
+        var locks = HeldLock.From(request);
+        locks.ForEach(static held => held.OnNeededAfterRequest());
         if (locks.Count > 0)
             entities.AbandonedHandlers.Add(request);
     }
@@ -25,7 +24,7 @@ internal sealed class RequestChanges(DbContext context, LockedEntityTracker enti
     public bool OnRequestCompleted(RunningRequest request, ContextOwnership ownership, bool hasTransaction)
     {
         var belongsToScope = ownership == ContextOwnership.Scope;
-        List<HeldLock> locks = [.. HeldLock.From(request)];
+        var locks = HeldLock.From(request);
         var abandonedHandler = entities.AbandonedHandlers.Find(request);
         entities.AbandonedHandlers.OnCompleted(request);
 
@@ -43,8 +42,7 @@ internal sealed class RequestChanges(DbContext context, LockedEntityTracker enti
 
         if (hasUnsaved || hasTransaction)
         {
-            foreach (var held in locks)
-                held.IsNeededAfterRequest = true;
+            locks.ForEach(static held => held.OnNeededAfterRequest());
             return hasUnsaved;
         }
 
@@ -60,7 +58,7 @@ internal sealed class RequestChanges(DbContext context, LockedEntityTracker enti
     {
         var mayHaveChanges = handler.MayHaveChanges();
         if (!mayHaveChanges)
-            handler.IsFenced = false;
+            handler.OnNoUnsavedChanges();
         return mayHaveChanges && belongsToScope;
     }
 }

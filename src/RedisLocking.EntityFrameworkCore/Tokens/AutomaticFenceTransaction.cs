@@ -11,11 +11,6 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// <summary>
 /// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.
 /// </summary>
-/// <remarks>
-/// The fence table has a row for each lock, in which a holder <em>records</em> its fencing token. A <em>hidden transaction</em> is one that the library
-/// begins around a single command that would otherwise autocommit. The <em>idle limit</em> is a timeout after which the database terminates an idle
-/// transaction.
-/// </remarks>
 /// <param name="identity">
 /// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
 /// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
@@ -26,6 +21,7 @@ internal sealed class AutomaticFenceTransaction(object identity)
     private volatile LockSet _lockedRows = [];
     private volatile bool _hasEnded;
     private RowUpdateGate? _updateGate;
+    private PauseState? _pause;
 
     public object Identity => identity;
 
@@ -41,32 +37,32 @@ internal sealed class AutomaticFenceTransaction(object identity)
     /// <summary>Gets the gate that is closed while this transaction updates its fence rows and commits.</summary>
     public RowUpdateGate UpdateGate => LazyInitializer.EnsureInitialized(ref _updateGate, static () => new RowUpdateGate());
 
-    /// <summary>Gets or sets the exception with which a check has rejected the transaction. If it's set, the transaction can commit nothing.</summary>
-    public LockLostException? Rejection { get; set; }
+    /// <summary>Gets the exception with which a check has rejected the transaction. If it's set, the transaction can commit nothing.</summary>
+    public LockLostException? Rejection { get; private set; }
 
     /// <summary>Gets whether this is the library-managed transaction around a single command, which isn't registered with EF Core.</summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Gets or sets whether the transaction is known to have sent a statement, so that it has a server connection even behind a pooler.</summary>
-    public bool HasSentStatement { get; set; }
+    /// <summary>Gets whether the transaction is known to have sent a statement, so that it has a server connection even behind a pooler.</summary>
+    public bool HasSentStatement { get; private set; }
 
-    /// <summary>Gets or sets the time at which a handler received the transaction. It's null after the handler has used it.</summary>
-    public ClockReading? UnusedSince { get; set; }
+    /// <summary>Gets the time at which a handler received the transaction. It's null after the handler has used it.</summary>
+    public ClockReading? UnusedSince { get; private set; }
 
-    /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
-    public bool HasSnapshot { get; set; }
+    /// <summary>Gets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
+    public bool HasSnapshot { get; private set; }
 
-    /// <summary>Gets or sets a lock whose recorded token the snapshot doesn't contain. If it's set, the transaction must not write.</summary>
-    public HeldLock? MissingFromSnapshot { get; set; }
+    /// <summary>Gets a lock whose recorded token the snapshot doesn't contain. If it's set, the transaction must not write.</summary>
+    public HeldLock? MissingFromSnapshot { get; private set; }
 
-    /// <summary>Gets or sets whether this is the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
-    public bool HasFailedSave { get; set; }
+    /// <summary>Gets whether this is the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
+    public bool HasFailedSave { get; private set; }
 
-    /// <summary>Gets or sets whether the transaction is known to be able to use the fence table.</summary>
-    public bool CanUseFenceTable { get; set; }
+    /// <summary>Gets whether the transaction is known to be able to use the fence table.</summary>
+    public bool CanUseFenceTable { get; private set; }
 
-    /// <summary>Gets or sets the ID of the transaction's database session, or null if the database hasn't reported it.</summary>
-    public object? SessionId { get; set; }
+    /// <summary>Gets the ID of the transaction's database session, or null if the database hasn't reported it.</summary>
+    public object? SessionId { get; private set; }
 
     /// <summary>
     /// Gets the effect of the commit. It's <see cref="SqlEffect.Write"/> after EF Core has written, <see cref="SqlEffect.RawWrite"/> if only other code might
@@ -74,14 +70,8 @@ internal sealed class AutomaticFenceTransaction(object identity)
     /// </summary>
     public SqlEffect Effect { get; private set; } = SqlEffect.Read;
 
-    /// <summary>Gets or sets whether the transaction is known to have committed. It remains false if the application commits through the driver.</summary>
-    public bool HasCommitted { get; set; }
-
-    /// <summary>Gets or sets an object that removes the idle limit from the connection when it's disposed.</summary>
-    public IAsyncDisposable? IdleLimit { get; set; }
-
-    /// <summary>Gets or sets the idle time after which the database terminates the transaction, or null if that limit must still be set.</summary>
-    public TimeSpan? MaxIdleTime { get; set; }
+    /// <summary>Gets whether the transaction is known to have committed. It remains false if the application commits through the driver.</summary>
+    public bool HasCommitted { get; private set; }
 
     /// <summary>Gets the clock that measures the idle time, or null if the transaction has no locks.</summary>
     public IdleClock? IdleClock { get; private set; }
@@ -89,13 +79,10 @@ internal sealed class AutomaticFenceTransaction(object identity)
     /// <summary>Gets whether the commit might have been sent, so that a lost connection doesn't prove that the transaction was rolled back.</summary>
     public bool IsCommitSent { get; private set; }
 
-    /// <summary>Gets or sets a callback that disposes an idle limit however the transaction ends, or null if its end can't be observed.</summary>
-    public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; set; }
+    /// <summary>Gets a callback that disposes an idle limit however the transaction ends, or null if its end can't be observed.</summary>
+    public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; private set; }
 
-    /// <summary>Gets or sets the locks for which <see cref="PauseProtection"/> has prepared the transaction.</summary>
-    public LockSet ProtectedLocks { get; set; } = [];
-
-    public HolderMarks Marks => field ??= new HolderMarks();
+    public PauseState Pause => _pause ??= new PauseState();
 
     public bool IsOpen => DriverTransaction is null
         ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
@@ -153,7 +140,40 @@ internal sealed class AutomaticFenceTransaction(object identity)
         }
     }
 
+    public void OnWrapped(Action<IAsyncDisposable> scheduleIdleLimitRemoval) => ScheduleIdleLimitRemoval = scheduleIdleLimitRemoval;
+
+    /// <summary>Reports that a handler receives the transaction, or with null, that it has used it.</summary>
+    public void OnUnusedSince(ClockReading? time) => UnusedSince = time;
+
+    public void OnStatementSent() => HasSentStatement = true;
+
+    public void OnCommandStarting()
+    {
+        HasSentStatement = true;
+        UnusedSince = null;
+        IdleClock?.OnCommandStarting();
+    }
+
+    public void OnTableAccessKnown(bool canUseFenceTable, object? sessionId)
+    {
+        CanUseFenceTable = canUseFenceTable;
+        SessionId = sessionId;
+    }
+
+    /// <summary>Reports a command that can make the transaction read-only, or select a schema without the fence table.</summary>
+    public void OnSettingChanged() => CanUseFenceTable = false;
+
+    public void OnSnapshotCreated() => HasSnapshot = true;
+
+    public void OnTokenMissingFromSnapshot(HeldLock held) => MissingFromSnapshot ??= held;
+
+    public void OnRejected(LockLostException rejection) => Rejection = rejection;
+
+    public void OnSaveFailed() => HasFailedSave = true;
+
     public void OnSendingCommit() => IsCommitSent = true;
+
+    public void OnCommitted() => HasCommitted = true;
 
     /// <summary>Updates <see cref="Effect"/> for a command that might write.</summary>
     public void OnWrite(SqlEffect effect)
@@ -202,18 +222,11 @@ internal sealed class AutomaticFenceTransaction(object identity)
     {
         var forgotten = _lockedRows;
         _lockedRows = [];
-        ProtectedLocks = [];
-
-        // On PostgreSQL, a rollback to a savepoint also undoes the idle limit.
-        MaxIdleTime = null;
+        _pause?.OnPartialRollback();
         return forgotten;
     }
 
-    public async Task RemoveIdleLimitAsync()
-    {
-        if (IdleLimit is not null)
-            await IdleLimit.DisposeAsync().ConfigureAwait(false);
-    }
+    public ValueTask RemoveIdleLimitAsync() => _pause?.LimitRemover?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <summary>
     /// Marks a <c>DbTransaction</c> as completed after the context has stopped using it. This doesn't affect a <c>TransactionScope</c>, which can remain

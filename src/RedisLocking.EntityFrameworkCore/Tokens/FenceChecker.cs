@@ -91,7 +91,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         catch (LockLostException rejection) when (transactionSession is not null)
         {
             // Abort the transaction, because the application might catch the exception and commit anyway.
-            check.Transaction!.Rejection = rejection;
+            check.Transaction!.OnRejected(rejection);
             await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
             await Rows.AbortAsync(transactionSession).ConfigureAwait(false);
             throw;
@@ -131,7 +131,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         var isKnownToPass = !check.LocksRows && KnownRows.AreRecorded(locks, check.Transaction);
         while (!isKnownToPass && SelectNextBatch(locks, comparison.Attempted, check) is [_, ..] batch)
         {
-            comparison.Attempted = comparison.Attempted.Union(batch);
+            comparison.OnBatchSelected(batch);
             var reason = await FindSkipReasonAsync(session, check, cancellationToken).ConfigureAwait(false);
             if (reason != SkipReason.None)
                 return MarkSkipped(comparison.Attempted, check, reason);
@@ -170,7 +170,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         if (transaction.IsHidden)
         {
             // It's harmless if a hidden transaction is aborted, because the command then runs without it.
-            transaction.CanUseFenceTable = true;
+            transaction.OnTableAccessKnown(canUseFenceTable: true, sessionId: null);
             if (Rows.Provider.BeginWithDefaultsStatement is { } begin)
                 session.PrependToNext(begin);
             return SkipReason.None;
@@ -182,9 +182,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
             return SkipReason.None;
 
         var (isReadOnly, lacksTable, sessionId) = await Rows.QueryTableAccessAsync(session, cancellationToken).ConfigureAwait(false);
-        transaction.CanUseFenceTable = !isReadOnly && !lacksTable;
-        transaction.SessionId = sessionId;
-        transaction.HasSentStatement = true;
+        transaction.OnStatementSent();
+        transaction.OnTableAccessKnown(canUseFenceTable: !isReadOnly && !lacksTable, sessionId);
         if (isReadOnly)
             return SkipReason.ReadOnly;
 
@@ -201,7 +200,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
             if (reason == SkipReason.MissingTable)
                 Warnings.OnMissingTable(held, check.Effect);
             else if (!check.Effect.Writes() && !Rows.GetLeaseState(held).IsRecorded)
-                held.HasUnprotectedRead = true;
+                held.OnUnprotectedRead();
         }
 
         // Don't try again before each later read. A commit still checks the row.

@@ -177,7 +177,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public void Mark(SqlSession session, AutomaticFenceTransaction transaction, LockSet locks)
     {
         if (Provider.TerminatesPausedHolders)
-            transaction.Marks.AppendTo(session, Table, locks.Sorted.Entries);
+            transaction.Pause.Marks.AppendTo(session, Table, locks.Sorted.Entries);
     }
 
     /// <inheritdoc cref="PausedHolderWatch.Start"/>

@@ -49,13 +49,13 @@ internal sealed class HeldLock
     public bool HasSuccessor => LeaseFenceState.Exists(Lease, static state => state.Successor is not null);
 
     /// <summary>
-    /// Gets or sets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
+    /// Gets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
     /// not cause those changes to be rejected.
     /// </summary>
-    public IReadOnlyList<HeldLock> PreviousLeases { get; set; } = [];
+    public IReadOnlyList<HeldLock> PreviousLeases { get; private set; } = [];
 
-    /// <summary>Gets or sets whether a transaction or unsaved changes still depend on the lease after its request has completed.</summary>
-    public bool IsNeededAfterRequest { get; set; }
+    /// <summary>Gets whether a transaction or unsaved changes still depend on the lease after its request has completed.</summary>
+    public bool IsNeededAfterRequest { get; private set; }
 
     /// <summary>
     /// Gets whether the request has completed and nothing needs the lease anymore: it wasn't lost, and no transaction, unsaved change or request of the
@@ -78,26 +78,26 @@ internal sealed class HeldLock
     public bool NeedsRowUpdate =>
         Request is not RunningLease { IsAutomatic: true } || Now.UtcTicks - Volatile.Read(ref _rowUpdatedAtTicks) > FenceAge.Min.Ticks / 2;
 
-    /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
-    public bool HasRead { get; set; }
+    /// <summary>Gets whether the request might have read from a database under the lease.</summary>
+    public bool HasRead { get; private set; }
 
-    /// <summary>Gets or sets whether a write has passed its check, or the application has obtained a transaction that can write without EF Core.</summary>
-    public bool HasWritten { get; set; }
+    /// <summary>Gets whether a write has passed its check, or the application has obtained a transaction that can write without EF Core.</summary>
+    public bool HasWritten { get; private set; }
 
     /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
     public bool MayHaveCommitted => HasWritten || LeaseFenceState.Exists(Lease, static state => state.HasGuarded);
 
-    /// <summary>Gets or sets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
-    public bool HasUnprotectedRead { get; set; }
+    /// <summary>Gets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
+    public bool HasUnprotectedRead { get; private set; }
 
-    /// <summary>Gets or sets whether a rollback has removed the token after the handler had read. All later writes are then rejected.</summary>
-    public bool HasRolledBackAfterRead { get; set; }
+    /// <summary>Gets whether a rollback has removed the token after the handler had read. All later writes are then rejected.</summary>
+    public bool HasRolledBackAfterRead { get; private set; }
 
-    /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
-    public AutomaticFenceTransaction? RecordedIn { get; set; }
+    /// <summary>Gets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
+    public AutomaticFenceTransaction? RecordedIn { get; private set; }
 
-    /// <summary>Gets or sets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
-    public AutomaticFenceTransaction? WrittenIn { get; set; }
+    /// <summary>Gets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
+    public AutomaticFenceTransaction? WrittenIn { get; private set; }
 
     /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
     public bool HasIndependentCommits => RunningRequest.Find(static request => request is RunningLease) is not null && IsUsedByRunningLease();
@@ -126,6 +126,29 @@ internal sealed class HeldLock
             locks = RequestLocks.Find(request)?.CombineWith(locks) ?? locks;
         return locks;
     }
+
+    public void OnReacquired(IReadOnlyList<HeldLock> previousLeases) => PreviousLeases = previousLeases;
+
+    /// <summary>Reports that the lease has a successor. Its links are cleared, so that a loop in one scope doesn't retain every lease.</summary>
+    public void OnReplaced() => PreviousLeases = [];
+
+    public void OnNeededAfterRequest() => IsNeededAfterRequest = true;
+
+    public void OnRead() => HasRead = true;
+
+    public void OnUnprotectedRead() => HasUnprotectedRead = true;
+
+    public void OnRolledBackAfterRead() => HasRolledBackAfterRead = true;
+
+    public void OnWrite() => HasWritten = true;
+
+    public void OnWriteChecked(AutomaticFenceTransaction? transaction)
+    {
+        if (!HasIndependentCommits)
+            WrittenIn = transaction;
+    }
+
+    public void OnRecorded(AutomaticFenceTransaction? transaction) => RecordedIn = transaction;
 
     public void OnRowUpdated() => Volatile.Write(ref _rowUpdatedAtTicks, Now.UtcTicks);
 

@@ -51,6 +51,8 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
 
     public bool TrueForAll(Predicate<HeldLock> match) => Array.TrueForAll(_locks, match);
 
+    public void ForEach(Action<HeldLock> action) => Array.ForEach(_locks, action);
+
     public HeldLock? Find(Predicate<HeldLock> match) => Array.Find(_locks, match);
 
     /// <summary>Returns the locks that match. The predicate is called once for each lock.</summary>

@@ -33,7 +33,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
     /// <summary>Protects a transaction before it writes. The next holder can wait for the written rows, although the fence rows aren't locked yet.</summary>
     public async Task BeforeWriteAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
     {
-        if (transaction.ProtectedLocks == transaction.Locks || transaction.FindSession(connection.DbConnection) is not { } session)
+        if (transaction.Pause.ProtectedLocks == transaction.Locks || transaction.FindSession(connection.DbConnection) is not { } session)
             return;
 
         session.CommandTimeout = connection.CommandTimeout;
@@ -61,8 +61,8 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
 
     private async Task ProtectAsync(FencedTransaction session, AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
     {
-        var added = transaction.Locks.Except(transaction.ProtectedLocks);
-        transaction.ProtectedLocks = transaction.Locks;
+        var added = transaction.Locks.Except(transaction.Pause.ProtectedLocks);
+        transaction.Pause.OnProtected(transaction.Locks);
         if (configuredLimit is null)
             rows.Mark(session, transaction, added);
 
@@ -72,9 +72,9 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
         if (!canRemoveLimit || FindLimit(transaction) is not { } limit)
             return;
 
-        var hadLimit = transaction.IdleLimit is not null;
+        var hadLimit = transaction.Pause.LimitRemover is not null;
         await LimitIdleTimeAsync(session, transaction, limit, cancellationToken).ConfigureAwait(false);
-        if (staysOnConnection && !hadLimit && transaction.IdleLimit is { } idleLimit)
+        if (staysOnConnection && !hadLimit && transaction.Pause.LimitRemover is { } idleLimit)
             ScheduleRemoval(transaction, idleLimit);
     }
 
@@ -88,13 +88,11 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
 
     private async Task LimitIdleTimeAsync(FencedTransaction session, AutomaticFenceTransaction transaction, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var isStricter = transaction.MaxIdleTime is null || limit < transaction.MaxIdleTime;
+        var isStricter = transaction.Pause.Limit is null || limit < transaction.Pause.Limit;
         if (limit == Timeout.InfiniteTimeSpan || !isStricter || !rows.Provider.HasIdleLimit)
             return;
 
-        // Removing the first limit also removes the later ones.
-        var idleLimit = await rows.LimitIdleTimeAsync(session, limit, cancellationToken).ConfigureAwait(false);
-        transaction.IdleLimit ??= idleLimit;
-        transaction.MaxIdleTime = limit;
+        var remover = await rows.LimitIdleTimeAsync(session, limit, cancellationToken).ConfigureAwait(false);
+        transaction.Pause.OnLimitSet(limit, remover);
     }
 }

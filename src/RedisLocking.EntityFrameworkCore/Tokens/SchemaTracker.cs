@@ -27,8 +27,7 @@ internal sealed class SchemaTracker(KnownRows knownRows, ApplicationInterceptors
     /// <summary>Reports that the application can send commands that the fence doesn't see. They're assumed to read data and select another schema.</summary>
     public void OnConnectionExposed(LockSet locks)
     {
-        foreach (var held in locks)
-            held.HasRead = true;
+        locks.ForEach(static held => held.OnRead());
         IsConnectionExposed = true;
         OnMayHaveChanged();
     }

@@ -21,10 +21,12 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 {
     public CheckResult Result { get; private set; } = CheckResult.Passed;
 
-    /// <summary>Gets or sets the locks that the check has selected so far. A failure is attributed to them.</summary>
-    public LockSet Attempted { get; set; } = [];
+    /// <summary>Gets the locks that the check has selected so far. A failure is attributed to them.</summary>
+    public LockSet Attempted { get; private set; } = [];
 
     private FenceRows Rows => checker.Rows;
+
+    public void OnBatchSelected(LockSet batch) => Attempted = Attempted.Union(batch);
 
     /// <summary>Compares the tokens of the locks. Each step returns the locks that it couldn't decide, and the last one records their tokens.</summary>
     /// <exception cref="LockLostException">A row has a newer token.</exception>
@@ -37,8 +39,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
-            foreach (var held in pending)
-                held.HasUnprotectedRead |= !Rows.GetLeaseState(held).IsRecorded;
+            pending.FindAll(held => !Rows.GetLeaseState(held).IsRecorded).ForEach(static held => held.OnUnprotectedRead());
             return;
         }
 
@@ -94,7 +95,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
         var unverified = transaction.TakeLocksAfterSnapshot(locks).FindAll(held => Rows.GetLeaseState(held).IsRecorded);
         var missing = await Rows.FindMismatchedAsync(session, unverified, RowState.Recorded, cancellationToken).ConfigureAwait(false);
-        transaction.MissingFromSnapshot ??= missing is [var first, ..] ? first : null;
+        if (missing is [var first, ..])
+            transaction.OnTokenMissingFromSnapshot(first);
     }
 
     /// <summary>
@@ -161,11 +163,12 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
         foreach (var held in locks)
         {
-            held.HasUnprotectedRead |= readWithoutToken.Contains(held);
-            held.HasRolledBackAfterRead |= readWithoutToken.Contains(held) && WasRolledBack(held);
-            held.RecordedIn = check.Transaction;
+            if (readWithoutToken.Contains(held))
+                held.OnUnprotectedRead();
+            if (readWithoutToken.Contains(held) && WasRolledBack(held))
+                held.OnRolledBackAfterRead();
+            held.OnRecorded(check.Transaction);
             checker.SnapshotWarning.Check(check.Transaction, [held], LockEnlistment.TokenRecorded);
-
             Rows.GetLeaseState(held).IsRecorded = true;
         }
 
@@ -206,10 +209,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var transaction = check.Transaction!;
         transaction.MarkRowsLocked(locks);
         if (state == RowState.Updated)
-        {
-            foreach (var held in locks)
-                held.OnRowUpdated();
-        }
+            locks.ForEach(static held => held.OnRowUpdated());
 
         if (!check.IsCommitNext)
         {
