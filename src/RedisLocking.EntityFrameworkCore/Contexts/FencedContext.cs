@@ -57,12 +57,12 @@ internal sealed class FencedContext(ContextState state, ContextFence fence)
     {
         if (request is RunningLease work)
         {
-            work.HasUsedFence = true;
+            work.OnFenceUsed();
             work.Logger ??= FencingLog.CreateLogger(Context);
             fence.Entities.CapturePriorChanges(work, hasWorkStarted: true, changedEntity);
         }
 
-        if (request.MessageType is not null)
+        if (request.Kind == RequestKind.Message)
             fence.Entities.AbandonedHandlers.OnFirstUse(request, changedEntity);
         if (request.HasOutlivedCaller)
             Releases.OnRequestAbandoned_NeedsLock(request);

@@ -51,7 +51,7 @@ public static class LeaseFenceExtensions
         // A lease is attributed to the first request that looks it up. If an enclosing request has this lease, that request must be the one.
         _ = HeldLock.FromCurrentFlow();
 
-        var request = new RunningLease(CallerName.Create(nameof(RunWithFenceAsync), work), lease, scope, FindProviderLogger(lease));
+        var request = new RunningLease(CallerName.Create(nameof(RunWithFenceAsync), work), RequestKind.Work, lease, scope, FindProviderLogger(lease));
         UnfencedWorkDetector.OnStarting(request);
         return request;
     }

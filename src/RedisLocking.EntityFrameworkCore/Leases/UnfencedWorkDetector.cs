@@ -63,5 +63,7 @@ internal sealed class UnfencedWorkDetector : IObserver<DiagnosticListener>, IObs
     }
 
     private static RunningRequest? FindUnfencedWork(string eventName) =>
-        eventName == CoreEventId.SaveChangesStarting.Name ? RunningRequest.Find(static request => request is RunningLease { HasUsedFence: false }) : null;
+        eventName == CoreEventId.SaveChangesStarting.Name
+            ? RunningRequest.Find(static request => request is RunningLease { Kind: RequestKind.Work, HasUsedFence: false })
+            : null;
 }

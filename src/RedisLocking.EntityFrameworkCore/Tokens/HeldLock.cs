@@ -76,7 +76,7 @@ internal sealed class HeldLock
     /// parallel, and its next holder begins its transactions under the lock, so its row is updated only often enough to outlast the cleanup.
     /// </remarks>
     public bool NeedsRowUpdate =>
-        Request is not RunningLease { IsAutomatic: true } || Now.UtcTicks - Volatile.Read(ref _rowUpdatedAtTicks) > FenceAge.Min.Ticks / 2;
+        Request.Kind != RequestKind.Job || Now.UtcTicks - Volatile.Read(ref _rowUpdatedAtTicks) > FenceAge.Min.Ticks / 2;
 
     /// <summary>Gets whether the request might have read from a database under the lease.</summary>
     public bool HasRead { get; private set; }

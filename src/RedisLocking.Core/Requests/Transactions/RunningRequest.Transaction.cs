@@ -29,9 +29,6 @@ internal partial class RunningRequest
     /// <summary>Gets the fenced transaction that the request runs in, or null if there is none.</summary>
     public OpenTransaction? Transaction { get; private set; }
 
-    /// <summary>Gets or sets the database package's state for the transaction that it started for this request, or null after it completes.</summary>
-    public object? DatabaseState { get; set; }
-
     /// <summary>
     /// Gets or sets the type of the first fenced message that committed a transaction during this request. If this request is idempotent, its stored
     /// response can't be part of that commit.
