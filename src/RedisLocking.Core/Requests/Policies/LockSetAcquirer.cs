@@ -10,7 +10,7 @@ namespace RedisLocking.Core.Requests.Policies;
 /// <c>MockedLock</c> detects locks that a mocking library has generated. A test might configure only one of <c>AcquireAsync</c> and <c>TryAcquireAsync</c>,
 /// so this class falls back to the other method.
 /// </remarks>
-internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
+internal sealed class LockSetAcquirer(ILockProvider locks, LockPolicy policy)
 {
     /// <summary>Acquires all of the locks, and returns either their lease or the conflict.</summary>
     /// <param name="names">The lock names in template order. Duplicate names are acquired once.</param>

@@ -5,14 +5,14 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Abstractions.Tests.Policies;
 
 [Tier.Unit]
-public sealed class LockSetTests : IDisposable
+public sealed class LockSetAcquirerTests : IDisposable
 {
     private static readonly LockName[] BothNames = ["b", "a"];
 
     private readonly ManualTime _time = new();
     private readonly InMemoryLockProvider _locks;
 
-    public LockSetTests() => _locks = new InMemoryLockProvider(timeProvider: _time);
+    public LockSetAcquirerTests() => _locks = new InMemoryLockProvider(timeProvider: _time);
 
     public void Dispose() => _locks.Dispose();
 
@@ -75,7 +75,9 @@ public sealed class LockSetTests : IDisposable
         var failing = Substitute.For<ILockProvider>();
         failing.AllOf(Arg.Any<IReadOnlyList<IDistributedLock>>()).Returns(_ => throw new LockUnavailableException("b", "down"));
 
-        await Should.ThrowAsync<LockUnavailableException>(async () => await new LockSet(failing, new LockPolicy()).TryAcquireAsync(BothNames, default));
+        var acquirer = new LockSetAcquirer(failing, new LockPolicy());
+
+        await Should.ThrowAsync<LockUnavailableException>(async () => await acquirer.TryAcquireAsync(BothNames, default));
     }
 
     [Fact]
@@ -114,5 +116,5 @@ public sealed class LockSetTests : IDisposable
         (await CreateSet(twoPermits).TryAcquireAsync(["b"], default)).Lease.ShouldNotBeNull();
     }
 
-    private LockSet CreateSet(LockPolicy? policy = null) => new(_locks, policy ?? new LockPolicy());
+    private LockSetAcquirer CreateSet(LockPolicy? policy = null) => new(_locks, policy ?? new LockPolicy());
 }
