@@ -7,7 +7,6 @@ using RedisLocking.Core.Requests.Providers;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Leases;
 using RedisLocking.EntityFrameworkCore.SetUp;
-using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking;
 
@@ -113,8 +112,6 @@ public static class DbContextLockExtensions
                 $"{nameof(RunLockedAsync)} requires the automatic fence. Call AddFence<{contextName}>(), and don't turn off GuardOwnTransactions.");
         }
 
-        // A lease is attributed to the first request that looks it up. If an enclosing request has one of these leases, that request must be the one.
-        _ = HeldLock.FromCurrentFlow();
         return call.RunAsync(services, unitOfWork, work, cancellationToken);
     }
 

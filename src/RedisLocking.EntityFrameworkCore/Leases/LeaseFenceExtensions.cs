@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Leases;
-using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking;
 
@@ -48,9 +47,6 @@ public static class LeaseFenceExtensions
 
     private static RunningLease CreateRequest(ILockLease lease, Delegate work, IServiceProvider? scope)
     {
-        // A lease is attributed to the first request that looks it up. If an enclosing request has this lease, that request must be the one.
-        _ = HeldLock.FromCurrentFlow();
-
         var request = new RunningLease(CallerName.Create(nameof(RunWithFenceAsync), work), RequestKind.Work, lease, scope, FindProviderLogger(lease));
         UnfencedWorkDetector.OnStarting(request);
         return request;

@@ -21,7 +21,7 @@ internal sealed class HeldLock
     private HeldLock(ILockLease lease, RunningRequest request)
     {
         Lease = lease;
-        Request = request;
+        Request = FindOwner(lease, request);
         Entry = FenceEntry.FromSingle(lease);
         _createdAt = Now;
         _rowUpdatedAtTicks = _createdAt.UtcTicks;
@@ -31,7 +31,7 @@ internal sealed class HeldLock
 
     public bool IsLost => Lease.Lost.IsCancellationRequested;
 
-    /// <summary>Gets the first request that has worked under the lease.</summary>
+    /// <summary>Gets the request that owns the lease. If nested requests share it, that is the outermost one.</summary>
     public RunningRequest Request { get; }
 
     /// <summary>Gets the values that the lease records in its fence row.</summary>
@@ -194,6 +194,18 @@ internal sealed class HeldLock
 
     public bool HasOpenTransactionOtherThan(AutomaticFenceTransaction transaction) =>
         Array.Exists(GetTransactionsOtherThan(transaction), static other => other.IsOpen);
+
+    private static RunningRequest FindOwner(ILockLease singleLease, RunningRequest request)
+    {
+        var owner = request;
+        for (var enclosing = request.Enclosing; enclosing is not null; enclosing = enclosing.Enclosing)
+        {
+            if (enclosing.HasLease(singleLease))
+                owner = enclosing;
+        }
+
+        return owner;
+    }
 
     private bool IsUsedByRunningLease() => RunningRequest.Find(request => request is RunningLease && From(request).Contains(this)) is not null;
 }

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Core.Requests.Transactions;
 
 // Tracks the running requests of each async flow (a call chain that shares AsyncLocal values), so that code can find the request that it runs in and the
@@ -43,6 +45,9 @@ internal partial class RunningRequest
             request = request._enclosing;
         return request;
     }
+
+    /// <summary>Determines whether the lease of a single lock is part of <see cref="Lease"/>.</summary>
+    public bool HasLease(ILockLease singleLease) => Lease?.Flatten().Contains(singleLease) is true;
 
     /// <summary>
     /// Makes this the current request for the calling <c>async</c> method and the tasks that it starts. Disposing the result hides the lease from
