@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tokens;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -17,8 +17,6 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// </remarks>
 internal sealed class ParallelTransactionCheck
 {
-    private static readonly ConditionalWeakTable<ILockLease, ImmutableList<Lender>> LendersByLease = [];
-
     private readonly RunningRequest _request;
     private readonly List<Lender> _lenders;
 
@@ -38,8 +36,7 @@ internal sealed class ParallelTransactionCheck
         foreach (var held in HeldLock.From(request))
         {
             var added = new Lender(held.Entry.Name, state, state.Connection.ConnectionString, transaction, ownership);
-            var stillOpen = GetLenders(held.Lease).RemoveAll(lender => !lender.IsOpen || (lender.State == state && lender.Transaction == transaction));
-            LendersByLease.AddOrUpdate(held.Lease, stillOpen.Add(added));
+            LeaseStates.From(held.Lease).GetOrAdd(new Lenders()).Add(added);
         }
     }
 
@@ -89,7 +86,7 @@ internal sealed class ParallelTransactionCheck
             ThrowIfAny(GetOtherLenders(transaction.DeferredLeases).Where(lender => lender.ContextType == state.Context.GetType()));
     }
 
-    private static ImmutableList<Lender> GetLenders(ILockLease singleLease) => LendersByLease.TryGetValue(singleLease, out var lenders) ? lenders : [];
+    private static ImmutableList<Lender> GetLenders(ILockLease singleLease) => LeaseStates.From(singleLease).Find<Lenders>()?.All ?? [];
 
     private static bool HasBorrowedPart(ILockLease lease) =>
         lease is SharedLease shared ? shared.IsBorrowedFromTransaction : lease.Parts.Any(HasBorrowedPart);
@@ -115,6 +112,14 @@ internal sealed class ParallelTransactionCheck
     {
         if (lenders.FirstOrDefault() is { } lender)
             throw new ParallelTransactionException(lender.Name, _request);
+    }
+
+    private sealed class Lenders : ILeaseState
+    {
+        public ImmutableList<Lender> All { get; private set; } = [];
+
+        public void Add(Lender added) =>
+            All = All.RemoveAll(lender => !lender.IsOpen || (lender.State == added.State && lender.Transaction == added.Transaction)).Add(added);
     }
 
     /// <summary>Represents a transaction in which a completed request has worked under a lock.</summary>

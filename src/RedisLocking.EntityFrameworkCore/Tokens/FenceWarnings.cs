@@ -1,11 +1,11 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
@@ -21,9 +21,6 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     private const string SerializationFailure = "40001";
     private const string LockNotAvailable = "55P03";
     private const string QueryCanceled = "57014";
-
-    // The snapshot of the first read under each read lock.
-    private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
 
     public string ContextName => context.GetType().Name;
 
@@ -63,8 +60,8 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
 
         // Without repeatable reads, each read sees a different state of the database, which a new object represents.
         var snapshot = transaction is { IsOpen: true, HasRepeatableReads: true } ? transaction.Identity : new object();
-        var firstSnapshot = FirstSnapshots.GetOrAdd(lease, snapshot);
-        if (!firstSnapshot.Equals(snapshot))
+        var firstRead = LeaseStates.From(lease).GetOrAdd(new FirstRead(snapshot));
+        if (!firstRead.Snapshot.Equals(snapshot))
             reader.WarnOnce(FencingLog.SecondReadUnderReadLock, ContextName);
     }
 
@@ -129,4 +126,6 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
         || failure.SqlState is LockNotAvailable or QueryCanceled
         || failure.Message.Contains("timeout", StringComparison.OrdinalIgnoreCase)
         || failure.Message.Contains("is locked", StringComparison.Ordinal);
+
+    private sealed record FirstRead(object Snapshot) : ILeaseState;
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Sql;
 
@@ -10,16 +9,16 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// that work under the lease share one instance. A fence table has one row for each lock, which stores the most recently recorded token, so that the writes
 /// of previous holders can be rejected.
 /// </summary>
-internal sealed class HeldLock
+internal sealed class HeldLock : ILeaseState
 {
-    private static readonly ConditionalWeakTable<ILockLease, HeldLock> ByLease = [];
-
+    private readonly LeaseStates _states;
     private readonly DateTimeOffset _createdAt;
     private readonly List<AutomaticFenceTransaction> _transactions = [];
     private long _rowUpdatedAtTicks;
 
-    private HeldLock(ILockLease lease, RunningRequest request)
+    private HeldLock(ILockLease lease, LeaseStates states, RunningRequest request)
     {
+        _states = states;
         Lease = lease;
         Request = FindOwner(lease, request);
         Entry = FenceEntry.FromSingle(lease);
@@ -41,12 +40,12 @@ internal sealed class HeldLock
     /// Gets whether a context has recorded the fencing token in any fence table. For a specific table, use <see cref="LeaseFenceState.IsRecorded"/>. Both
     /// properties remain true after a rollback.
     /// </summary>
-    public bool WasRecorded => LeaseFenceState.Exists(Lease, static state => state.IsRecorded);
+    public bool WasRecorded => _states.Exists<LeaseFenceState>(static state => state.IsRecorded);
 
     /// <summary>
     /// Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database, which is a later lease whose token is checked instead of this one.
     /// </summary>
-    public bool HasSuccessor => LeaseFenceState.Exists(Lease, static state => state.Successor is not null);
+    public bool HasSuccessor => _states.Exists<LeaseFenceState>(static state => state.Successor is not null);
 
     /// <summary>
     /// Gets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
@@ -85,7 +84,7 @@ internal sealed class HeldLock
     public bool HasWritten { get; private set; }
 
     /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
-    public bool MayHaveCommitted => HasWritten || LeaseFenceState.Exists(Lease, static state => state.HasGuarded);
+    public bool MayHaveCommitted => HasWritten || _states.Exists<LeaseFenceState>(static state => state.HasGuarded);
 
     /// <summary>Gets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
     public bool HasUnprotectedRead { get; private set; }
@@ -112,11 +111,14 @@ internal sealed class HeldLock
     /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
     public static LockSet From(RunningRequest request) => RequestLocks.Find(request)?.Locks ?? [];
 
-    public static HeldLock GetOrCreate(ILockLease singleLease, RunningRequest request) =>
-        ByLease.GetOrAdd(singleLease, static (singleLease, request) => new HeldLock(singleLease, request), request);
+    public static HeldLock GetOrCreate(ILockLease singleLease, RunningRequest request)
+    {
+        var states = LeaseStates.From(singleLease);
+        return states.Find<HeldLock>() ?? states.GetOrAdd(new HeldLock(singleLease, states, request));
+    }
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
-    public static HeldLock From(ILockLease singleLease) => ByLease.TryGetValue(singleLease, out var held) ? held : throw new UnreachableException();
+    public static HeldLock From(ILockLease singleLease) => LeaseStates.From(singleLease).Find<HeldLock>() ?? throw new UnreachableException();
 
     /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
     public static LockSet FromCurrentFlow()

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Sql;
 
@@ -9,12 +8,11 @@ namespace RedisLocking.Sql;
 /// shared by all connections, so that the transactions of one lease can avoid deadlocking with each other. Such a transaction is called a holder of the row.
 /// </summary>
 /// <param name="location">Identifies the fence table among all databases.</param>
-internal sealed class LeaseFenceState(string location)
+internal sealed class LeaseFenceState(string location) : ILeaseState
 {
-    private static readonly ConditionalWeakTable<ILockLease, List<LeaseFenceState>> ByLease = [];
-
-    private readonly string _location = location;
     private ImmutableList<RowHolder> _holders = [];
+
+    public string Key => location;
 
     /// <summary>Gets or sets whether an EF Core context has recorded the lease's fencing token. It remains true even if that write is rolled back.</summary>
     public bool IsRecorded { get; set; }
@@ -31,29 +29,8 @@ internal sealed class LeaseFenceState(string location)
     public static LeaseFenceState GetOrCreate(ILockLease singleLockLease, DbConnection connection, SqlTable table)
     {
         var tableLocation = table.GetLocation(connection);
-        var states = ByLease.GetOrAdd(singleLockLease, static _ => []);
-        lock (states)
-        {
-            foreach (var state in states)
-            {
-                if (state._location == tableLocation)
-                    return state;
-            }
-
-            var created = new LeaseFenceState(tableLocation);
-            states.Add(created);
-            return created;
-        }
-    }
-
-    /// <summary>Determines whether the state of the lease meets a condition in any fence table that the lease has used.</summary>
-    public static bool Exists(ILockLease singleLockLease, Predicate<LeaseFenceState> match)
-    {
-        if (!ByLease.TryGetValue(singleLockLease, out var states))
-            return false;
-
-        lock (states)
-            return states.Exists(match);
+        var states = LeaseStates.From(singleLockLease);
+        return states.Find<LeaseFenceState>(tableLocation) ?? states.GetOrAdd(new LeaseFenceState(tableLocation));
     }
 
     /// <summary>Adds a transaction that has locked the row, and removes those that no longer have their row lock.</summary>
