@@ -5,10 +5,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
-/// <summary>
-/// Represents a hidden transaction: one that the library begins around a single command that would otherwise autocommit. It keeps the rows that store the
-/// fencing tokens locked while the command runs, so that a newer lock holder can't record its token between the check and the write.
-/// </summary>
+/// <summary>Represents a hidden transaction. It keeps the fence rows locked between their check and the write of a single command.</summary>
 /// <remarks>
 /// The transaction isn't registered with EF Core, because a retrying execution strategy would reject it. It's committed even if the command fails, because by
 /// then the database has undone exactly what it would have undone with autocommit.

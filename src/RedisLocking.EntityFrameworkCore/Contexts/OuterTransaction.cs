@@ -16,10 +16,6 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// cref="GuardedTransaction"/> and releases the leases that were held for it, unless a later save still needs them. A <c>[Fenced]</c> handler isn't allowed
 /// to commit it or roll it back.
 /// </summary>
-/// <remarks>
-/// <see cref="Guarded"/> exists if <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in the transaction. It stores the
-/// transaction's first failure, and rethrows it on later use, so that a failed transaction can't be committed.
-/// </remarks>
 internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
 {

@@ -7,10 +7,6 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
-/// <remarks>
-/// A transaction is <em>guarded</em> after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. It then stores the
-/// first failure and rethrows it on later use, so that a failed transaction can't be committed.
-/// </remarks>
 internal sealed class HandlerWrites(GuardedTransaction guarded)
 {
     private bool _isLibraryManagedTransaction;

@@ -9,10 +9,6 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// Tracks the other contexts that have joined a fenced transaction with <c>UseTransaction</c>. Their entities are reloaded too, or checked if the context
 /// has unsaved changes, because they might have been loaded before a lock was acquired. Each context is represented by its <see cref="TrackingHistory"/>.
 /// </summary>
-/// <remarks>
-/// A <em>fenced transaction</em> is the one that a <c>[Fenced]</c> handler runs in. A <em>guard</em> is the check of a lock's fencing token in it. The
-/// <see cref="GuardedTransaction"/> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
-/// </remarks>
 internal sealed class JoinedContexts(GuardedTransaction guarded)
 {
     private readonly HashSet<TrackingHistory> _histories = [];

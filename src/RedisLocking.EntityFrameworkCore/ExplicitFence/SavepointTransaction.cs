@@ -7,10 +7,6 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// <summary>
 /// Represents a transaction that a <c>[Fenced]</c> handler has started, as a savepoint. Its commit takes effect only if the fenced transaction commits.
 /// </summary>
-/// <remarks>
-/// The <em>fenced transaction</em> is the database transaction that the handler runs in, in which its lock's fencing token has been checked. Its
-/// <see cref="GuardedTransaction"/> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
-/// </remarks>
 /// <param name="inner">The fenced transaction.</param>
 /// <param name="guarded">Tracks the leases, writes and failures of the fenced transaction.</param>
 internal sealed class SavepointTransaction(IDbContextTransaction inner, GuardedTransaction guarded) : WrappedTransaction(inner)

@@ -8,10 +8,6 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 /// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="GuardedTransaction"/>, so that the fencing
 /// tokens can be checked again after a rollback to a savepoint. Derived classes implement commit and rollback.
 /// </summary>
-/// <remarks>
-/// A <em>guard</em> is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. <see cref="Guarded"/> is null unless the
-/// transaction has a guard.
-/// </remarks>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     public IDbContextTransaction Inner => inner;

@@ -7,10 +7,6 @@ using RedisLocking.EntityFrameworkCore.Contexts;
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Reports the transactions and saves of a context to its <see cref="ContextFence"/>.</summary>
-/// <remarks>
-/// The <em>automatic fence</em> of <c>GuardOwnTransactions</c> <em>records</em> a lock's fencing token by writing it to the lock's row in the fence table,
-/// so that previous lock holders can no longer commit. The tokens are recorded before a transaction begins, and checked again before it commits.
-/// </remarks>
 internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     public InterceptionResult<DbTransaction> TransactionStarting(

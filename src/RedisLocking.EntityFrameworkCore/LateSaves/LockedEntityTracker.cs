@@ -8,10 +8,7 @@ using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.LateSaves;
 
-/// <summary>
-/// Tracks the entities that are still unsaved when their request completes. It doesn't modify them. A request is an endpoint call, a message or a
-/// <c>RunWithFenceAsync</c> call that runs under a lock. A late save is a <c>SaveChanges</c> call after that request has completed.
-/// </summary>
+/// <summary>Tracks the entities that are still unsaved when their request completes, so that a late save is fenced. It doesn't modify them.</summary>
 internal sealed class LockedEntityTracker(DbContext context)
 {
     // Immutable, because a request can complete while another thread uses the context.

@@ -9,10 +9,6 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Reads, locks and updates the rows of the fence table, using the open connection of a context.</summary>
-/// <remarks>
-/// The table has one row for each lock, which stores the newest fencing token that a holder has <em>recorded</em> in it. A lease is <em>superseded</em> if
-/// its row has a newer token.
-/// </remarks>
 internal sealed class FenceRows(IRelationalConnection connection)
 {
     /// <summary>The SQLSTATE of a write in a read-only transaction.</summary>

@@ -10,10 +10,6 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
 /// <summary>Logs warnings about uses of a context that fencing can't fully protect. Each warning is logged once per endpoint or message type.</summary>
-/// <remarks>
-/// Fencing <em>records</em> a lock's fencing token by writing it to the fence table, so that previous lock holders can no longer commit. SQL is
-/// <em>unguarded</em> if its writes can be committed outside of the transaction that checks the token.
-/// </remarks>
 internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTokenOnAcquire)
 {
     // SQLSTATE values.

@@ -4,11 +4,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
-/// <summary>
-/// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All contexts
-/// that work under the lease share one instance. A fence table has one row for each lock, which stores the most recently recorded token, so that the writes
-/// of previous holders can be rejected.
-/// </summary>
+/// <summary>Tracks the database work under the lease of a single lock. All contexts that work under the lease share one instance.</summary>
 internal sealed class HeldLock : ILeaseState
 {
     private readonly LeaseStates _states;

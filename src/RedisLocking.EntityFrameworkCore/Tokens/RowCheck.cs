@@ -3,9 +3,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
-/// <summary>
-/// Specifies what a context knows about a lock's fence row, which stores the most recently recorded fencing token. Each state implies the preceding ones.
-/// </summary>
+/// <summary>Specifies what a context knows about a lock's fence row. Each state implies the preceding ones.</summary>
 internal enum RowState
 {
     /// <summary>The row might have the token of another lease.</summary>
@@ -43,7 +41,7 @@ internal enum CheckResult
 internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
-    /// Gets whether the transaction commits without returning to the handler after this check. Only in that case is the default timeout for idle transactions as
+    /// Gets whether the transaction commits without returning to the handler after this check. Only in that case is the default idle limit as
     /// short as the TTL, because it could otherwise abort the transaction of a slow handler.
     /// </summary>
     public bool IsCommitNext { get; init; }
@@ -61,7 +59,7 @@ internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransactio
 
     /// <summary>
     /// Gets whether the check is for a single query, and not for a transaction in which the application can also write. A check that locks rows qualifies
-    /// only in a hidden transaction, which is one that the library begins around a single command.
+    /// only in a hidden transaction.
     /// </summary>
     public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 

@@ -3,10 +3,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
 
-/// <summary>
-/// Checks the fencing tokens for <c>AddFence</c>, by comparing them with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row
-/// that stores the most recently recorded token of a lock. A lease is superseded if that row has a newer token.
-/// </summary>
+/// <summary>Compares the fencing tokens with their fence rows for one <see cref="RowCheck"/>.</summary>
 /// <remarks>
 /// The row determines the outcome, so a lost lease can still write until a newer holder records its token or locks the row:
 /// <list type="bullet">
