@@ -18,7 +18,7 @@ internal static class StaleEntities
     {
         // The unsaved changes of a previous request were made under its lock.
         if (fenced.State.ExistingHistory is { } history && !fenced.Fence.Entities.HasUnsaved)
-            history.PriorTimestamps.Replace(EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(fenced.Context).SelectMany(PriorTimestamps.Find)));
+            history.PriorTimestamps.Replace(EntryReader.TryRead(() => EntryReader.GetEntries(fenced.Context).SelectMany(PriorTimestamps.Find)) ?? []);
     }
 
     /// <summary>Compares the stale entities that a save writes under a lock, or for a completed request, with the database.</summary>

@@ -28,7 +28,7 @@ internal sealed class AbandonedHandlerTracker(DbContext context)
         foreach (var handler in _handlers.Where(static handler => !handler.IsInCurrentFlow))
             handler.OnLaterMessage();
 
-        var entries = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context));
+        var entries = EntryReader.TryRead(() => EntryReader.GetEntries(context)) ?? [];
         if (changedEntity is not null)
             entries.RemoveAll(entry => ReferenceEquals(EntryReader.GetEntity(entry), changedEntity));
         if (entries.Count > 0)

@@ -25,23 +25,11 @@ internal sealed class ChangedEntities
             .ToLookup(link => (_adapter.FindPrincipal(link.Entry, link.ForeignKey), link.ForeignKey), link => link.Entry);
     }
 
-    /// <summary>Returns the entities, or null if the context is disposed or another thread has interfered with the search.</summary>
-    public static HashSet<object>? TryFind(DbContext context)
-    {
-        try
-        {
-            var search = new ChangedEntities(context);
-            return new HashSet<object>(search._entries.Where(search.MayHaveChanges).Select(EntryReader.GetEntity), ReferenceEqualityComparer.Instance);
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            return null;
-        }
-    }
+    /// <summary>Returns the entities, or null if they're unknown.</summary>
+    public static HashSet<object>? TryFind(DbContext context) => EntryReader.FindEntities(() => new ChangedEntities(context).GetChanged());
 
-    /// <summary>Returns the entities, and the objects that their navigations have gained or lost. The result is empty if the search fails.</summary>
-    public static HashSet<object> FindWithRelated(DbContext context) => new(
-        EntryReader.ReadOrEmpty(() => new ChangedEntities(context).GetChangedAndRelated()), ReferenceEqualityComparer.Instance);
+    /// <summary>Returns the entities, and the objects that their navigations have gained or lost. The result is null if they're unknown.</summary>
+    public static HashSet<object>? FindWithRelated(DbContext context) => EntryReader.FindEntities(() => new ChangedEntities(context).GetChangedAndRelated());
 
     private static HashSet<object> GetTargets(IUpdateEntry entry, INavigationBase navigation)
     {
@@ -56,6 +44,8 @@ internal sealed class ChangedEntities
         || !EntryReader.IsComparable(entry)
         || entry.EntityType.GetNavigations().Any(navigation => GetDifference(entry, navigation).Count > 0)
         || entry.EntityType.GetSkipNavigations().Any(navigation => DiffersFromJoinEntities(entry, navigation));
+
+    private IEnumerable<object> GetChanged() => _entries.Where(MayHaveChanges).Select(EntryReader.GetEntity);
 
     private IEnumerable<object> GetChangedAndRelated() => _entries
         .Where(MayHaveChanges)

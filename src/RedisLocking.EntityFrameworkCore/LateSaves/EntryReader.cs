@@ -12,11 +12,11 @@ internal static class EntryReader
 
     public static object GetEntity(IUpdateEntry entry) => entry.ToEntityEntry().Entity;
 
-    /// <summary>Returns the entities that have unsaved changes. Entities that the context doesn't track yet are missed.</summary>
-    public static HashSet<object> FindUnsaved(DbContext context) => FindEntities(() => GetEntries(context).Where(HasChanges));
+    /// <summary>Returns the entities that have unsaved changes, or null if they're unknown. Entities that the context doesn't track yet are missed.</summary>
+    public static HashSet<object>? FindUnsaved(DbContext context) => FindEntities(() => GetEntries(context).Where(HasChanges).Select(GetEntity));
 
-    public static HashSet<object> FindEntities(Func<IEnumerable<IUpdateEntry>> getEntries) =>
-        new(ReadOrEmpty(() => getEntries().Select(GetEntity)), ReferenceEqualityComparer.Instance);
+    /// <inheritdoc cref="TryRead"/>
+    public static HashSet<object>? FindEntities(Func<IEnumerable<object>> read) => TryRead(read)?.ToHashSet(ReferenceEqualityComparer.Instance);
 
     public static bool HasChanges(IUpdateEntry entry) =>
         entry.EntityState != EntityState.Unchanged || entry.EntityType.GetFlattenedProperties().Any(property => DiffersFromSnapshot(entry, property));
@@ -31,7 +31,8 @@ internal static class EntryReader
         return hasSnapshot && !property.GetValueComparer().Equals(entry.GetCurrentValue(property), entry.GetOriginalValue(property));
     }
 
-    public static List<T> ReadOrEmpty<T>(Func<IEnumerable<T>> read)
+    /// <summary>Reads without failing the request. The result is empty if the context is disposed, and null if it's unreadable for another reason.</summary>
+    public static List<T>? TryRead<T>(Func<IEnumerable<T>> read)
     {
         try
         {
@@ -39,7 +40,8 @@ internal static class EntryReader
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return []; // The context is disposed or in use on another thread, which must not fail the request.
+            // Another thread might be using the context, or the getter of an entity might have thrown.
+            return failure is ObjectDisposedException ? [] : null;
         }
     }
 }

@@ -49,7 +49,7 @@ internal sealed class LockedEntityTracker(DbContext context)
             return null;
 
         var ids = unsaved.Select(changes => EntityLeases.GetId(changes.Lock.Lease)).ToHashSet();
-        return entity => !ids.Overlaps(leases.GetIds(entity)) && unsaved.Exists(changes => changes.Entities.Contains(entity));
+        return entity => !ids.Overlaps(leases.GetIds(entity)) && unsaved.Exists(changes => changes.Includes(entity));
     }
 
     /// <summary>Removes the locks whose changes were saved, because a later change to the same entity isn't made under those locks.</summary>
@@ -137,7 +137,7 @@ internal sealed class LockedEntityTracker(DbContext context)
             return;
 
         var unsaved = FindUnsavedEntities();
-        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.Entities.Overlaps(unsaved)));
+        ImmutableInterlocked.Update(ref _unsaved, current => current.RemoveAll(changes => !changes.IsFenced || !changes.IncludesAny(unsaved)));
     }
 
     // The change tracker is enumerated each time, because a cached entry would retain its state after ChangeTracker.Clear.
@@ -150,26 +150,26 @@ internal sealed class LockedEntityTracker(DbContext context)
             ImmutableInterlocked.Update(ref _priorChanges, static current => current.RemoveRange(RunningRequest.InCurrentFlow()));
     }
 
-    private bool TrackUnsaved(RunningRequest request, LockSet locks, HashSet<object> entities)
+    private bool TrackUnsaved(RunningRequest request, LockSet locks, HashSet<object>? entities)
     {
         // The prior changes can include one that the call made before it first used the context. After a rejection, that change must not be stored.
         ImmutableInterlocked.TryRemove(ref _priorChanges, request, out var prior);
         if (prior is not null && request.Failure is not LockLostException)
         {
             var untouched = prior.FindUntouched();
-            entities.ExceptWith(untouched);
+            entities?.ExceptWith(untouched);
             if (prior.IsUncertain && untouched.Count > 0)
                 AddUnsaved(locks, untouched, isUncertain: true);
         }
 
-        if (entities.Count == 0)
+        if (entities is { Count: 0 })
             return false;
 
         AddUnsaved(locks, entities, isUncertain: false);
         return true;
     }
 
-    private void AddUnsaved(LockSet locks, HashSet<object> entities, bool isUncertain)
+    private void AddUnsaved(LockSet locks, HashSet<object>? entities, bool isUncertain)
     {
         locks.ForEach(static held => held.OnNeededAfterRequest());
 
@@ -179,14 +179,18 @@ internal sealed class LockedEntityTracker(DbContext context)
 
     /// <summary>Represents the entities that a completed request has left unsaved under one lock.</summary>
     /// <param name="Lock">The lock.</param>
-    /// <param name="Entities">The entities.</param>
+    /// <param name="Entities">The entities, or null if the context was unreadable, so that any entity might have changes.</param>
     /// <param name="IsUncertain">
     /// Whether the changes might precede the request. A holder that has lost its lease must not save them. After a normal release, they're no longer
     /// fenced, because the next use of the lock would otherwise reject the unrelated changes of a healthy job.
     /// </param>
-    private sealed record UnsavedChanges(HeldLock Lock, HashSet<object> Entities, bool IsUncertain)
+    private sealed record UnsavedChanges(HeldLock Lock, HashSet<object>? Entities, bool IsUncertain)
     {
         public bool IsFenced => !IsUncertain || Lock.Lease is not LockLease { WasReleasedIntact: true };
+
+        public bool Includes(object entity) => Entities?.Contains(entity) ?? true;
+
+        public bool IncludesAny(HashSet<object> others) => Entities?.Overlaps(others) ?? others.Count > 0;
     }
 
     /// <summary>Represents a request that is watched for a late save, and the locks of the enclosing requests that were still held when it completed.</summary>

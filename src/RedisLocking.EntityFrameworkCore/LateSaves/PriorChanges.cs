@@ -16,20 +16,21 @@ internal sealed class PriorChanges
     public PriorChanges(DbContext context, object? changedEntity)
     {
         _context = context;
-        _changes = EntryReader.ReadOrEmpty(() => EntryReader.GetEntries(context)
+        _changes = EntryReader.TryRead(() => EntryReader.GetEntries(context)
             .Where(entry => EntryReader.HasChanges(entry) && EntryReader.IsComparable(entry))
             .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
-            .Select(entry => new Change(entry)));
+            .Select(entry => new Change(entry))) ?? [];
     }
 
     /// <summary>Gets a value indicating whether the call was already running when the changes were read, so that it might have made some of them.</summary>
     public bool IsUncertain { get; init; }
 
     /// <summary>Returns the entities that the call hasn't changed again.</summary>
-    public HashSet<object> FindUntouched() => EntryReader.FindEntities(() => _changes.Where(change => change.IsUntouched()).Select(change => change.Entry));
+    public HashSet<object> FindUntouched() =>
+        EntryReader.FindEntities(() => _changes.Where(change => change.IsUntouched()).Select(change => EntryReader.GetEntity(change.Entry))) ?? [];
 
-    /// <summary>Determines whether the context has any other unsaved change to a property.</summary>
-    public bool HasLaterChanges() => !EntryReader.FindUnsaved(_context).IsSubsetOf(FindUntouched());
+    /// <summary>Determines whether the context might have any other unsaved change to a property.</summary>
+    public bool HasLaterChanges() => EntryReader.FindUnsaved(_context) is not { } unsaved || !unsaved.IsSubsetOf(FindUntouched());
 
     private sealed class Change(IUpdateEntry entry)
     {
