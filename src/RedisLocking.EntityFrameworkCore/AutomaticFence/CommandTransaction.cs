@@ -73,7 +73,8 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         Guarded.End();
         try
         {
-            var canCommit = Guarded.Rejection is null && LocalTransaction.Find(local) is not null;
+            // Npgsql reports a completed transaction only with an exception, so it isn't asked after an appended commit.
+            var canCommit = Guarded is { Rejection: null, IsCommitSent: false } && LocalTransaction.Find(local) is not null;
             if (canCommit)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
             if (!hasFailed)

@@ -86,7 +86,7 @@ internal sealed class AutomaticFenceTransaction(object identity)
 
     public bool IsOpen => DriverTransaction is null
         ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
-        : !_hasEnded && LocalTransaction.FindOpenConnection(DriverTransaction) is not null;
+        : !_hasEnded && !HasCommitted && LocalTransaction.FindOpenConnection(DriverTransaction) is not null;
 
     /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
     public IsolationLevel IsolationLevel => DriverTransaction?.IsolationLevel ?? ScopeIsolationLevel;
