@@ -208,7 +208,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         if (Provider.TableAccessQuery is not { } query)
             return default;
 
-        var row = await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false);
+        var row = await session.FindAsync(Table.GetStatement(query), [], cancellationToken).ConfigureAwait(false);
         return row is [bool isReadOnly, bool lacksTable, var sessionId] ? (isReadOnly, lacksTable, sessionId) : default;
     }
 

@@ -40,7 +40,7 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     {
         foreach (var entry in entries)
         {
-            var row = await FindAsync(table.Fill(guard), entry.GetParameters(table), cancellationToken).ConfigureAwait(false);
+            var row = await FindAsync(table.GetStatement(guard), entry.GetParameters(table), cancellationToken).ConfigureAwait(false);
             if (row is null)
                 return entry;
         }

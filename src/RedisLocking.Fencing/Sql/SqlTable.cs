@@ -10,6 +10,7 @@ namespace RedisLocking.Sql;
 internal sealed class SqlTable
 {
     private readonly ConcurrentDictionary<(string Server, string Database), bool> _verifiedDatabases = [];
+    private readonly ConcurrentDictionary<string, string> _statements = new(StringComparer.Ordinal);
     private readonly TableName _name;
     private readonly string _kind;
     private readonly string _remedy;
@@ -71,6 +72,9 @@ internal sealed class SqlTable
     public string Fill(string statement) => statement
         .Replace($"'{SqlFenceDialect.TablePlaceholder}'", $"'{Name.Replace("'", "''", StringComparison.Ordinal)}'", StringComparison.Ordinal)
         .Replace(SqlFenceDialect.TablePlaceholder, Name, StringComparison.Ordinal);
+
+    /// <summary>Returns the cached result of <see cref="Fill"/>. The statement must not contain any values.</summary>
+    public string GetStatement(string statement) => _statements.GetOrAdd(statement, static (statement, table) => table.Fill(statement), this);
 
     /// <summary>
     /// Returns the key of a lock in the table. It's the lock name itself, so that operators can find the row. U+0000 is escaped, because PostgreSQL's text

@@ -47,7 +47,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {MatchesLease}";
 
-    public override string UpdateMatchingRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
+    public override string UpdateMatchingRow =>
+        field ??= $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
 
     public override string LockMatchingRowNoWait => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK, NOWAIT) WHERE {MatchesLease}";
 
