@@ -42,8 +42,10 @@ internal sealed class CommandFence(
     /// <param name="command">The command that is about to run.</param>
     /// <param name="facts">The facts that were known when EF Core created the command.</param>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c> of the current transaction.</param>
-    public async ValueTask<(CommandFacts Facts, LockSet Locks)> PrepareAsync(DbCommand command, CommandFacts facts, bool isExposed)
+    /// <param name="isAsync">Whether EF Core executes the command asynchronously.</param>
+    public async ValueTask<(CommandFacts Facts, LockSet Locks)> PrepareAsync(DbCommand command, CommandFacts facts, bool isExposed, bool isAsync)
     {
+        var isOpenedForCommand = openTracker.IsOpenedForNextCommand;
         var locks = HeldLock.FromCurrentFlow();
         var transaction = transactions.GetCurrent();
         transaction?.OnCommandStarting();
@@ -79,14 +81,17 @@ internal sealed class CommandFence(
             Transaction = transactions.GetKind(transaction, isExposed),
             IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(connection.Context),
             Effect = GetEffect(command, facts),
+            CanCombine = isAsync && isOpenedForCommand && checker.CanCombine(locks),
         };
         return (facts, locks);
     }
 
     /// <summary>Records or checks the fencing tokens before a command, as <paramref name="steps"/> specifies.</summary>
     /// <remarks>The steps for <c>[Fenced]</c> and <c>GuardAsync</c> are ignored here, because the fencing interceptor has already performed them.</remarks>
+    /// <returns>The copy of the command if that has already been sent, and otherwise null.</returns>
     /// <exception cref="LockLostException">A newer holder has recorded its token, so the command must not run.</exception>
-    public async Task BeforeCommandAsync(DbCommand command, CommandFacts facts, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
+    public async ValueTask<CombinedCommand?> BeforeCommandAsync(
+        DbCommand command, CommandFacts facts, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
     {
         var effect = facts.Effect;
         AutomaticFenceTransaction? transaction = null;
@@ -99,16 +104,21 @@ internal sealed class CommandFence(
         }
 
         WarnBeforeCommand(steps, locks, transaction);
-        transaction = await PerformTokenStepsAsync(command, effect, steps, locks, transaction, cancellationToken).ConfigureAwait(false);
+        var combined = steps.HasFlag(FenceSteps.Combine) ? new CombinedCommand(command) : null;
+        transaction = await PerformTokenStepsAsync(command, combined, effect, steps, locks, transaction, cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.TrackWrite))
             TrackWrite(transaction, effect, locks);
-        TrackEffect(facts, locks);
+        TrackEffect(facts, locks, transaction);
         if (steps.HasFlag(FenceSteps.ForgetRowLocks))
             transaction!.ForgetRowLocks();
         if (steps.HasFlag(FenceSteps.ClearKnownRows))
             checker.Schema.OnMayHaveChanged();
+        if (combined is { WasSent: true })
+            return combined;
+
         WatchCommand(effect, locks);
+        return null;
     }
 
     /// <summary>Checks the tokens that a save depends on, without sending it. The connection must be open.</summary>
@@ -145,7 +155,7 @@ internal sealed class CommandFence(
 
     /// <summary>Performs the steps that access the database. Returns the transaction that the command runs in, which can be a new hidden one.</summary>
     private async ValueTask<AutomaticFenceTransaction?> PerformTokenStepsAsync(
-        DbCommand command, SqlEffect effect, FenceSteps steps, LockSet locks, AutomaticFenceTransaction? transaction,
+        DbCommand command, CombinedCommand? combined, SqlEffect effect, FenceSteps steps, LockSet locks, AutomaticFenceTransaction? transaction,
         CancellationToken cancellationToken)
     {
         if (steps.HasFlag(FenceSteps.RecheckToken))
@@ -155,9 +165,9 @@ internal sealed class CommandFence(
 
         // Beginning a hidden transaction also records the tokens.
         if (steps.HasFlag(FenceSteps.BeginTransaction))
-            transaction = await hidden.BeginAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
+            transaction = await hidden.BeginAsync(command, combined, effect, steps, locks, cancellationToken).ConfigureAwait(false);
         else if (steps.HasFlag(FenceSteps.RecordToken))
-            await checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect, combined), cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.LockRow))
             await checker.EnsureRowStateAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
@@ -172,9 +182,7 @@ internal sealed class CommandFence(
         if (completedRequest is not null)
             checker.Warnings.OnWriteAfterRequest(completedRequest);
 
-        openTracker.OnNoOperationPending();
-        if (source == CommandSource.Migrations)
-            openTracker.OnMigrationCommand();
+        openTracker.OnCommandStarting(source);
     }
 
     private void TrackWrite(AutomaticFenceTransaction? transaction, SqlEffect effect, LockSet locks)
@@ -185,7 +193,7 @@ internal sealed class CommandFence(
         checker.Warnings.OnWriteChecked(locks);
     }
 
-    private void TrackEffect(CommandFacts facts, LockSet locks)
+    private void TrackEffect(CommandFacts facts, LockSet locks, AutomaticFenceTransaction? transaction)
     {
         var effect = facts.Effect;
         var mayRead = effect is not (SqlEffect.Setting or SqlEffect.PartialRollback or SqlEffect.Write);
@@ -194,7 +202,7 @@ internal sealed class CommandFence(
         if (effect.Writes())
             locks.ForEach(static held => held.OnWrite());
 
-        hidden.OnCommandFenced(facts);
+        hidden.OnCommandFenced(facts, transaction);
         transactions.OnLockedCommand(facts);
     }
 

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -28,6 +29,9 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     /// <summary>Gets whether the application has opened the connection, and it is still open.</summary>
     public bool IsOpenedByApplication { get; private set; }
 
+    /// <summary>Gets whether EF Core has opened the connection for its next command, so that the application can't have begun a transaction on it.</summary>
+    public bool IsOpenedForNextCommand { get; private set; }
+
     // If thread safety checks are disabled, EF Core doesn't call the detector. Whenever EF Core opens the connection, it's then assumed to do so for its
     // own operation.
     private bool IsOpeningForEFOperation => IsOpeningThroughEF && (_expectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
@@ -40,22 +44,37 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     public void OnOperationPending() => _expectsOpenByEF = true;
 
     /// <summary>Reports that the pending operation has its connection, or was abandoned.</summary>
-    public void OnNoOperationPending() => _expectsOpenByEF = false;
+    public void OnNoOperationPending()
+    {
+        _expectsOpenByEF = false;
+        IsOpenedForNextCommand = false;
+    }
 
     public void OnOpeningThroughEF() => IsOpeningThroughEF = true;
 
     public void OnOpeningEnded() => IsOpeningThroughEF = false;
 
-    /// <summary>Reports a command of a migration, which opens the connection in the same way as the application does.</summary>
-    public void OnMigrationCommand() => IsOpenedByApplication = false;
+    public void OnCommandStarting(CommandSource source)
+    {
+        OnNoOperationPending();
 
-    public void OnClosed() => IsOpenedByApplication = false;
+        // A migration opens the connection in the same way as the application does, so it can only be recognized when it sends its first command.
+        if (source == CommandSource.Migrations)
+            IsOpenedByApplication = false;
+    }
+
+    public void OnClosed()
+    {
+        IsOpenedByApplication = false;
+        IsOpenedForNextCommand = false;
+    }
 
     /// <summary>Updates <see cref="IsOpenedByApplication"/> after the connection has opened.</summary>
     public void OnOpened(DbConnection connection)
     {
         var wasExpected = ExpectedWithoutContext.Remove(connection);
         IsOpenedByApplication = !IsOpeningForEFOperation && !wasExpected;
+        IsOpenedForNextCommand = IsOpeningThroughEF && (_expectsOpenByEF || _runningOperationCount > 0);
     }
 
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()

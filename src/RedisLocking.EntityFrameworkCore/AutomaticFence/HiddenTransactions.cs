@@ -17,7 +17,8 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     /// <summary>Gets the hidden transaction of a command that is running or whose results are being read, or null.</summary>
     public AutomaticFenceTransaction? Current => _current?.Guarded;
 
-    public void OnCommandFenced(CommandFacts facts) => _transactionOfSave = facts.Source == CommandSource.SaveChanges ? Current : null;
+    public void OnCommandFenced(CommandFacts facts, AutomaticFenceTransaction? transaction) =>
+        _transactionOfSave = facts.Source == CommandSource.SaveChanges && transaction is { IsHidden: true } ? transaction : null;
 
     public void OnSaved() => _transactionOfSave = null;
 
@@ -76,11 +77,19 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
 
     /// <summary>Wraps a command that would autocommit in a transaction that has locked the fence rows. Returns null if that isn't possible.</summary>
     public async Task<AutomaticFenceTransaction?> BeginAsync(
-        DbCommand command, SqlEffect effect, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
+        DbCommand command, CombinedCommand? combined, SqlEffect effect, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
     {
         // Record the tokens before the transaction begins, so that they remain recorded if the command fails.
         var unrecorded = locks.FindAll(held => !checker.Rows.GetLeaseState(held).IsRecorded);
-        await checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
+        if (unrecorded.Count > 0)
+            await checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
+
+        if (combined is not null)
+        {
+            var implicitTransaction = await CombinedWrite.TrySendAsync(checker, combined, locks, cancellationToken).ConfigureAwait(false);
+            if (combined.WasSent)
+                return implicitTransaction;
+        }
 
         var hidden = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false);
         if (hidden is null)

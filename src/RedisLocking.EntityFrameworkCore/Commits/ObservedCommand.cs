@@ -29,6 +29,10 @@ internal sealed class ObservedCommand(Guid id, WriteKind kind, WriteScope scope)
 
     public void OnSending(bool isCanceled)
     {
+        // The fence has already reported a command that it has sent itself.
+        if (_stage is not Stage.Created)
+            return;
+
         _stage = isCanceled ? Stage.SentCanceled : Stage.Sent;
         scope.WriteCount++;
     }

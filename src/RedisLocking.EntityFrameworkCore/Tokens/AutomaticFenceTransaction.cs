@@ -12,8 +12,8 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.
 /// </summary>
 /// <param name="identity">
-/// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
-/// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
+/// The EF Core transaction, the transaction of a <c>TransactionScope</c>, the <c>DbTransaction</c> of a hidden transaction, or a <see cref="CombinedCommand"/>.
+/// A <c>DbTransaction</c> isn't generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
 /// </param>
 internal sealed class AutomaticFenceTransaction(object identity)
 {
@@ -25,7 +25,7 @@ internal sealed class AutomaticFenceTransaction(object identity)
 
     public object Identity => identity;
 
-    /// <summary>Gets the underlying transaction, or null in a <c>TransactionScope</c>.</summary>
+    /// <summary>Gets the underlying transaction, or null for a <c>TransactionScope</c> or a combined write.</summary>
     public DbTransaction? DriverTransaction { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
 
     /// <summary>Gets the locks whose tokens must pass the check before the transaction can commit.</summary>
@@ -84,9 +84,9 @@ internal sealed class AutomaticFenceTransaction(object identity)
 
     public PauseState Pause => _pause ??= new PauseState();
 
-    public bool IsOpen => DriverTransaction is null
+    public bool IsOpen => identity is Transaction
         ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
-        : !_hasEnded && !HasCommitted && LocalTransaction.FindOpenConnection(DriverTransaction) is not null;
+        : !_hasEnded && !HasCommitted && (DriverTransaction is null || LocalTransaction.FindOpenConnection(DriverTransaction) is not null);
 
     /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
     public IsolationLevel IsolationLevel => DriverTransaction?.IsolationLevel ?? ScopeIsolationLevel;

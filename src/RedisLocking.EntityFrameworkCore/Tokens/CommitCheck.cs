@@ -23,8 +23,8 @@ internal static class CommitCheck
         return await checker.EnsureRowStateAsync(toUpdate, RowCheck.BeforeCommit(state, transaction, effect), cancellationToken).ConfigureAwait(false);
     }
 
-    // An update would conflict with another open transaction of the same lease, which could wait for the row or fail with a serialization error.
-    private static bool TryReserveRows(FenceChecker checker, AutomaticFenceTransaction transaction, LockSet locks)
+    /// <summary>Returns whether the transaction can update the rows. Another open transaction of a lease could wait for its row, or fail.</summary>
+    public static bool TryReserveRows(FenceChecker checker, AutomaticFenceTransaction transaction, LockSet locks)
     {
         // The gate must be closed before the search, which would otherwise miss a transaction that begins a moment later.
         transaction.UpdateGate.Close(locks);

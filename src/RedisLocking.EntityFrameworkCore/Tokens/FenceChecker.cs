@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 
@@ -44,6 +45,17 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
 
     /// <summary>Gets a value indicating whether interceptors of the application can run between the check before a commit and that commit.</summary>
     public bool HasInterceptors => interceptors.ForCommands || interceptors.ForTransactions;
+
+    /// <summary>Determines whether a command under the locks can be a <see cref="CombinedCommand"/>.</summary>
+    public bool CanCombine(LockSet locks)
+    {
+        // An interceptor might change the command after it has been sent, or begin a transaction on the connection.
+        if (!Rows.Provider.CommitsInCommand || interceptors.ForCommands || interceptors.ForConnections)
+            return false;
+
+        // Multiple leases of one lock need multiple statements. A job records its token only once, and doesn't update its row with each write.
+        return !locks.HasRepeatedNames && !locks.Exists(static held => held.Request.Kind == RequestKind.Job);
+    }
 
     /// <summary>Brings the fence rows of the locks into the state that <paramref name="check"/> requires.</summary>
     /// <exception cref="LockLostException">A row has a newer token. If the check has a transaction, that transaction can commit nothing.</exception>
@@ -136,7 +148,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
             if (reason != SkipReason.None)
                 return MarkSkipped(comparison.Attempted, check, reason);
 
-            var unrecorded = check.Transaction is null ? batch.FindAll(held => !Rows.GetLeaseState(held).IsRecorded) : [];
+            // A combined command returns only after its query, for which the other contexts of the lease must not wait.
+            var unrecorded = check is { Transaction: null, NextQuery: null } ? batch.FindAll(held => !Rows.GetLeaseState(held).IsRecorded) : [];
             using var turn = await RecordingTurn.TakeAsync(unrecorded, cancellationToken).ConfigureAwait(false);
             using var watch = Rows.WatchForPausedHolder(batch);
             await comparison.RunAsync(batch, cancellationToken).ConfigureAwait(false);

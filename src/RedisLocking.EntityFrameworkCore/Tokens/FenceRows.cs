@@ -24,9 +24,9 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     public DatabaseProvider Provider => _tables.Provider;
 
-    private DbConnection Connection => connection.DbConnection;
+    public SqlTable Table => _tables.FenceTable;
 
-    private SqlTable Table => _tables.FenceTable;
+    private DbConnection Connection => connection.DbConnection;
 
     private SqlDatabase Database => Table.Database!;
 
@@ -150,12 +150,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Records the tokens, which locks the rows in a transaction. Returns the first lock whose row has a newer token, or null.</summary>
-    public async Task<HeldLock?> RecordAsync(SqlSession session, LockSet locks, CancellationToken cancellationToken)
+    public async Task<HeldLock?> RecordAsync(SqlSession session, LockSet locks, CombinedCommand? nextQuery, CancellationToken cancellationToken)
     {
         foreach (var held in locks)
             await LinkPreviousLeasesAsync(held, session, cancellationToken).ConfigureAwait(false);
         if (session is not FencedTransaction transaction)
-            return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
+            return await RecordWithAutocommitAsync(session, locks, nextQuery, cancellationToken).ConfigureAwait(false);
 
         var rejected = await _tables.Fence.RecordOrFindRejectedAsync(transaction, locks.Entries, cancellationToken).ConfigureAwait(false);
         return locks.Find(held => held.Entry == rejected);
@@ -229,14 +229,17 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return !isXaDisabled;
     }
 
-    private async Task<HeldLock?> RecordWithAutocommitAsync(SqlSession session, LockSet locks, CancellationToken cancellationToken)
+    private async Task<HeldLock?> RecordWithAutocommitAsync(SqlSession session, LockSet locks, CombinedCommand? nextQuery, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
                 // The guard statements record a token, and return no row if the fence row has a newer one.
-                var superseded = await FindLocksWithoutResultAsync(session, Database.GuardWithAutocommit, locks, cancellationToken).ConfigureAwait(false);
+                var sender = nextQuery ?? session;
+                var superseded = await FindLocksWithoutResultAsync(sender, Database.GuardWithAutocommit, locks, cancellationToken).ConfigureAwait(false);
+                if (superseded.Count > 0 && nextQuery is not null)
+                    await nextQuery.DiscardAsync().ConfigureAwait(false);
                 return superseded.Count > 0 ? superseded[0] : null;
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))

@@ -52,6 +52,9 @@ internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransactio
     /// <summary>Gets a transaction that the database has already completed, but that the driver still requires on each command.</summary>
     public DbTransaction? EndedTransaction { get; init; }
 
+    /// <summary>Gets the query that follows the check, if it can be sent together with the statement that records the tokens.</summary>
+    public CombinedCommand? NextQuery { get; init; }
+
     public bool LocksRows => RequiredState >= RowState.Locked;
 
     /// <summary>Gets whether a missing fence table is an error. Only writes that EF Core generates require it, because raw SQL can be a migration.</summary>
@@ -64,7 +67,8 @@ internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransactio
     public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 
     /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>
-    public static RowCheck Record(AutomaticFenceTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);
+    public static RowCheck Record(AutomaticFenceTransaction? transaction, SqlEffect effect, CombinedCommand? nextQuery = null) =>
+        new(RowState.Recorded, transaction, effect) { NextQuery = nextQuery };
 
     /// <summary>Creates a check that verifies the tokens, and locks their rows until the transaction ends.</summary>
     public static RowCheck Lock(AutomaticFenceTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);

@@ -149,7 +149,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
         while (locks.Count > 0)
         {
-            var superseded = await Rows.RecordAsync(session, locks, cancellationToken).ConfigureAwait(false);
+            var superseded = await Rows.RecordAsync(session, locks, check.NextQuery, cancellationToken).ConfigureAwait(false);
             if (superseded is null)
                 break;
 

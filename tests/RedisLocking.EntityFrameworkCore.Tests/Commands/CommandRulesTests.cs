@@ -9,7 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 [Tier.Unit]
 public sealed class CommandRulesTests
 {
-    private const int BooleanFactCount = 8;
+    private const int BooleanFactCount = 9;
     private const FenceSteps GuardSteps =
         FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
     private const FenceSteps OpenTransactionSteps = FenceSteps.DependOnLocks | FenceSteps.RestartTransaction | FenceSteps.LockRow | FenceSteps.ForgetRowLocks;
@@ -31,6 +31,7 @@ public sealed class CommandRulesTests
                HasLocks = (bits & 32) != 0,
                TransactionHasLocks = (bits & 64) != 0,
                HasOtherWriter = (bits & 128) != 0,
+               CanCombine = (bits & 256) != 0,
                Effect = effect,
                Transaction = transaction,
            }
@@ -110,6 +111,16 @@ public sealed class CommandRulesTests
     {
         AssertRule(facts => !MayWrite(facts), steps => (steps & HiddenTransactionSteps) == FenceSteps.None);
         AssertRule(facts => facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery, steps => !steps.HasFlag(FenceSteps.LimitIdleTime));
+    }
+
+    [Fact]
+    public void Only_a_generated_command_without_a_transaction_is_combined_with_the_fence()
+    {
+        AssertRule(facts => !facts.CanCombine || facts.HasRawSql || facts.Transaction is not TransactionKind.None, steps => !IsCombined(steps));
+        AssertRule(facts => facts.Effect is not (SqlEffect.Read or SqlEffect.Write), steps => !IsCombined(steps));
+        AssertRule(_ => true, steps => !IsCombined(steps) || steps.HasFlag(FenceSteps.RecordToken));
+
+        static bool IsCombined(FenceSteps steps) => steps.HasFlag(FenceSteps.Combine);
     }
 
     [Fact]
