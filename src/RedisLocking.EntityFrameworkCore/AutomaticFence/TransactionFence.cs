@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.ExplicitFence;
@@ -49,6 +50,15 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     {
         var unrecorded = HeldLock.FromCurrentFlow().Where(held => !held.WasRecorded);
         checker.SnapshotWarning.Check(transactions.GetCurrent(), unrecorded, LockEnlistment.TokenRecorded);
+    }
+
+    /// <summary>Reports the first guard of a new transaction. No savepoint can undo it, so the commit doesn't check those rows again.</summary>
+    public void AfterFirstGuard(ILockLease lease)
+    {
+        // The guard doesn't write a row that another transaction of the lease has locked.
+        var guarded = lease.Flatten().ToHashSet();
+        var written = HeldLock.FromCurrentFlow().FindAll(held => guarded.Contains(held.Lease) && !checker.Rows.IsLockedByOther(held));
+        checker.KnownRows.SetState(written, RowState.Updated, transactions.GetCurrent());
     }
 
     /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>

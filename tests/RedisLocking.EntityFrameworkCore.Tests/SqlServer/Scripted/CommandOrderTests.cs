@@ -64,7 +64,7 @@ public sealed class CommandOrderTests : ScriptedTest
 
         await RunFencedAsync(ReadAndSaveAsync);
 
-        Endpoint.Steps.ShouldBe("record begin record read savepoint write probe check commit");
+        Endpoint.Steps.ShouldBe("record begin record read savepoint write probe commit");
     }
 
     // A scope can become a distributed transaction, which doesn't support savepoints.
