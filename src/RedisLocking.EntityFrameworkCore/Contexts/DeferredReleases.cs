@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Update;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.LateSaves;
@@ -36,12 +37,12 @@ internal sealed class DeferredReleases(ContextState state, ContextFence fence)
     }
 
     /// <summary>Detects whether a request of the context's scope changes a tracked entity without calling EF Core, and leaves it for a later save.</summary>
-    public void WatchForChanges(RunningRequest request)
+    public void WatchForChanges(RunningRequest request, List<IUpdateEntry> changedBefore)
     {
         if (state.ExistingHistory is not { IsCurrent: true } history || HeldLock.From(request).Count == 0)
             return;
 
-        var priorChanges = new PriorChanges(state.Context, changedEntity: null);
+        var priorChanges = new PriorChanges(state.Context, changedBefore);
         request.OnCompleting(() =>
         {
             lock (state.Requests.Gate)

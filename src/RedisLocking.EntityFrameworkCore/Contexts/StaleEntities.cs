@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Update;
 using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tokens;
@@ -14,11 +15,11 @@ internal static class StaleEntities
         fenced?.State.ExistingHistory is { IsCurrent: true, Leases.MayHaveStale: true } history && !fenced.IsInFencedDatabase ? history.Refresh : null;
 
     /// <summary>Remembers the timestamps that were changed without a lock. Call this when the outermost request has acquired its lock.</summary>
-    public static void CapturePriorTimestamps(FencedContext fenced)
+    public static void CapturePriorTimestamps(FencedContext fenced, List<IUpdateEntry> changed)
     {
         // The unsaved changes of a previous request were made under its lock.
         if (fenced.State.ExistingHistory is { } history && !fenced.Fence.Entities.HasUnsaved)
-            history.PriorTimestamps.Replace(EntryReader.TryRead(() => EntryReader.GetEntries(fenced.Context).SelectMany(PriorTimestamps.Find)) ?? []);
+            history.PriorTimestamps.Replace(EntryReader.TryRead(() => changed.SelectMany(PriorTimestamps.Find)) ?? []);
     }
 
     /// <summary>Compares the stale entities that a save writes under a lock, or for a completed request, with the database.</summary>

@@ -18,8 +18,23 @@ internal static class EntryReader
     /// <inheritdoc cref="TryRead"/>
     public static HashSet<object>? FindEntities(Func<IEnumerable<object>> read) => TryRead(read)?.ToHashSet(ReferenceEqualityComparer.Instance);
 
-    public static bool HasChanges(IUpdateEntry entry) =>
-        entry.EntityState != EntityState.Unchanged || entry.EntityType.GetFlattenedProperties().Any(property => DiffersFromSnapshot(entry, property));
+    /// <summary>Returns the entries that have unsaved changes, or none if they're unknown.</summary>
+    public static List<IUpdateEntry> FindChanged(DbContext context) => TryRead(() => GetEntries(context).Where(HasChanges)) ?? [];
+
+    public static bool HasChanges(IUpdateEntry entry)
+    {
+        if (entry.EntityState != EntityState.Unchanged)
+            return true;
+
+        // This runs for each tracked entity, so it avoids the closure of a LINQ query.
+        foreach (var property in entry.EntityType.GetFlattenedProperties())
+        {
+            if (DiffersFromSnapshot(entry, property))
+                return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Returns whether the entity's properties contain all of its values. They don't include the elements of a complex collection.</summary>
     public static bool IsComparable(IUpdateEntry entry) => !entry.EntityType.GetFlattenedComplexProperties().Any(property => property.IsCollection);

@@ -14,12 +14,16 @@ internal sealed class PriorChanges
     /// <param name="context">The context, which might be in use on another thread.</param>
     /// <param name="changedEntity">An entity that the call has already changed, or null.</param>
     public PriorChanges(DbContext context, object? changedEntity)
+        : this(context, EntryReader.FindChanged(context).FindAll(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity)))
+    {
+    }
+
+    /// <param name="context">The context, which might be in use on another thread.</param>
+    /// <param name="changed">The entries that had changes before the call.</param>
+    public PriorChanges(DbContext context, List<IUpdateEntry> changed)
     {
         _context = context;
-        _changes = EntryReader.TryRead(() => EntryReader.GetEntries(context)
-            .Where(entry => EntryReader.HasChanges(entry) && EntryReader.IsComparable(entry))
-            .Where(entry => !ReferenceEquals(EntryReader.GetEntity(entry), changedEntity))
-            .Select(entry => new Change(entry))) ?? [];
+        _changes = EntryReader.TryRead(() => changed.Where(EntryReader.IsComparable).Select(entry => new Change(entry))) ?? [];
     }
 
     /// <summary>Gets a value indicating whether the call was already running when the changes were read, so that it might have made some of them.</summary>
