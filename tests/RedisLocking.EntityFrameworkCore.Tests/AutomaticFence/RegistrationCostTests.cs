@@ -1,0 +1,131 @@
+using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
+using Npgsql;
+using RedisLocking.EntityFrameworkCore.Tests.Oracle;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
+
+/// <summary>Counts what the fence adds to the README's registration on PostgreSQL, which looks for a row and then inserts it.</summary>
+[Tier.System]
+public sealed class RegistrationCostTests(Databases databases) : ShopTest(databases, Provider.PostgreSql)
+{
+    // A Debug build allocates for every asynchronous call, which accounts for a third of this limit.
+    private const int MaxFenceBytes = 48 * 1024;
+    private const int Runs = 20;
+
+    private static readonly AsyncLocal<ConcurrentQueue<Exception>?> Thrown = new();
+
+    public enum Handler
+    {
+        Registration,
+        ReadOnly,
+        ThreeRows,
+        InTransaction,
+        Fenced,
+    }
+
+    [Theory]
+    [InlineData(Handler.Registration, 2)]
+    [InlineData(Handler.ReadOnly, 1)]
+    [InlineData(Handler.ThreeRows, 5)]
+    [InlineData(Handler.InTransaction, 8)]
+    [InlineData(Handler.Fenced, 8)]
+    public async Task Request_takes_a_fixed_number_of_database_round_trips(Handler handler, int roundTrips)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(Database.ConnectionString);
+        await using var proxy = TcpProxy.Start(settings.Port);
+        settings.Port = proxy.Port;
+        var application = BuildApplication(Database with { ConnectionString = settings.ConnectionString }, hasFence: true);
+        await SendAsync(application, handler);
+        var before = proxy.RoundTrips;
+
+        await SendAsync(application, handler);
+
+        (proxy.RoundTrips - before).ShouldBe(roundTrips);
+    }
+
+    [Theory]
+    [InlineData(Handler.Registration)]
+    [InlineData(Handler.ReadOnly)]
+    [InlineData(Handler.ThreeRows)]
+    [InlineData(Handler.InTransaction)]
+    [InlineData(Handler.Fenced)]
+    public async Task Successful_request_throws_no_exception_internally(Handler handler)
+    {
+        var application = BuildApplication(Database, hasFence: true);
+        await SendAsync(application, handler);
+        ConcurrentQueue<Exception> thrown = [];
+        Thrown.Value = thrown;
+
+        AppDomain.CurrentDomain.FirstChanceException += OnException;
+        try
+        {
+            await SendAsync(application, handler);
+        }
+        finally
+        {
+            AppDomain.CurrentDomain.FirstChanceException -= OnException;
+        }
+
+        thrown.ShouldBeEmpty();
+
+        static void OnException(object? sender, FirstChanceExceptionEventArgs e) =>
+            Thrown.Value?.Enqueue(new InvalidOperationException(Environment.StackTrace, e.Exception));
+    }
+
+    [Fact]
+    public async Task Fence_allocates_at_most_48_KB_for_a_registration()
+    {
+        var plain = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: false));
+        var fenced = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: true));
+
+        TestContext.Current.TestOutputHelper!.WriteLine($"{plain} bytes without the fence, {fenced} with it.");
+        (fenced - plain).ShouldBeLessThanOrEqualTo(MaxFenceBytes);
+    }
+
+    // Takes the minimum of many runs, because the first ones also compile the query and fill caches.
+    private static async Task<long> MeasureAllocationsAsync(ServiceProvider application)
+    {
+        var least = long.MaxValue;
+        for (var run = 0; run < Runs; run++)
+            least = Math.Min(least, await AllocationMeter.MeasureAsync(() => SendAsync(application, Handler.Registration)));
+        return least;
+    }
+
+    private static async Task SendAsync(ServiceProvider application, Handler handler)
+    {
+        await using var scope = application.CreateAsyncScope();
+        var db = scope.ServiceProvider.GetRequiredService<ShopDb>();
+        var id = NewId();
+        object message = handler == Handler.Fenced ? new FencedRegister(id) : new Register(id);
+        await application.GetRequiredService<IMessageLocks>().RunAsync(message, scope.ServiceProvider, _ => HandleAsync(db, handler, id));
+    }
+
+    private static async Task HandleAsync(ShopDb db, Handler handler, int id)
+    {
+        await using var transaction = handler == Handler.InTransaction ? await db.Database.BeginTransactionAsync() : null;
+        (await db.Products.AnyAsync(product => product.Id == id)).ShouldBeFalse();
+        if (handler == Handler.ReadOnly)
+            return;
+
+        db.Add(new Product { Id = id });
+        if (handler == Handler.ThreeRows)
+            db.AddRange(new Product { Id = NewId() }, new Product { Id = NewId() });
+        await db.SaveChangesAsync();
+        if (transaction is not null)
+            await transaction.CommitAsync();
+    }
+
+    private ServiceProvider BuildApplication(TestDatabase database, bool hasFence)
+    {
+        var services = new ServiceCollection().AddLogging().AddTestLocking().AddDbContext<ShopDb>(database.Configure);
+        return Build(hasFence ? services.AddFence<ShopDb>() : services);
+    }
+
+    [Locked("register:{Id}")]
+    private sealed record Register(int Id);
+
+    [Locked("register:{Id}"), Fenced<ShopDb>]
+    private sealed record FencedRegister(int Id);
+}
