@@ -8,18 +8,24 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>Builds the service providers of one simulated process on demand. They all share one lock provider.</summary>
 /// <param name="database">The default database.</param>
 /// <param name="now">The fixed time of the process. A process with a later time gets higher fencing tokens.</param>
-internal sealed class Applications(TestDatabase database, DateTimeOffset now) : IAsyncDisposable
+/// <param name="interceptsCommands">Whether a handler can also be paused or fail inside a step.</param>
+internal sealed class Applications(TestDatabase database, DateTimeOffset now, bool interceptsCommands) : IAsyncDisposable
 {
     private readonly Dictionary<(Fencing, Mapping, Settings), ServiceProvider> _providers = [];
 
     public TestLocks Locks { get; } = new(new ManualTime(now));
 
-    public static void Configure(DbContextOptionsBuilder options, TestDatabase database, ShopModel model, bool retries)
+    public static void Configure(DbContextOptionsBuilder options, TestDatabase database, ShopModel model, bool retries, bool interceptsCommands = true)
     {
         database.Configure(options);
         options.UseSnakeCaseNamingConvention()
             .ReplaceService<IModelCacheKeyFactory, OracleDb.OracleCacheKeyFactory>()
-            .AddInterceptors(new CommandWatcher(model));
+            .AddInterceptors(model);
+        if (interceptsCommands)
+            options.AddInterceptors(new CommandWatcher());
+        else
+            CommandWatcher.ObserveWithoutInterceptor(options);
+
         if (model.Mapping == Mapping.LazyLoadingProxies)
             options.UseLazyLoadingProxies();
         if (model.Mapping == Mapping.ChangeTrackingProxies)
@@ -66,8 +72,11 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
             services.AddFence<OracleDb>();
         return services.BuildServiceProvider(validateScopes: true);
 
-        void ConfigureOptions(DbContextOptionsBuilder options) =>
-            Configure(options, database, new ShopModel(mapping, HasLockingTables: fencing != Fencing.None), settings.HasFlag(Settings.RetryingStrategy));
+        void ConfigureOptions(DbContextOptionsBuilder options)
+        {
+            var model = new ShopModel(mapping, HasLockingTables: fencing != Fencing.None);
+            Configure(options, database, model, settings.HasFlag(Settings.RetryingStrategy), interceptsCommands);
+        }
     }
 
     private sealed class FaultRetryingStrategy(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 5, TimeSpan.Zero)

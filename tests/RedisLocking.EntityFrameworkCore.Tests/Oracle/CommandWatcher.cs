@@ -4,10 +4,12 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Lets a request pause or fail within a step, before EF Core sends a command or begins or commits a transaction.</summary>
-internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
+internal sealed class CommandWatcher : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
 {
-    /// <summary>Gets the model of the contexts that have this interceptor. A pooled context can receive values only through its options.</summary>
-    public ShopModel Model => model;
+    /// <summary>Reports the commands after they have run, without an interceptor, so that the fence can combine them with its statements.</summary>
+    public static void ObserveWithoutInterceptor(DbContextOptionsBuilder options) => options.LogTo(
+        static (eventId, _) => eventId == RelationalEventId.CommandExecuted,
+        static eventData => (((CommandEventData)eventData).Context as OracleDb)?.Request?.Pause.OnCommand());
 
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
         BeforeCommand(eventData, result);

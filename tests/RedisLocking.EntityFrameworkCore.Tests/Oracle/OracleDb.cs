@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 
@@ -18,7 +19,7 @@ internal enum Mapping
 internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(options)
 {
     // A pooled context can receive values only through its options, so the interceptor carries the model.
-    private readonly ShopModel _model = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
+    private readonly ShopModel _model = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<ShopModel>().Single();
 
     public Mapping Mapping => _model.Mapping;
 
@@ -79,4 +80,5 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
     }
 }
 
-internal sealed record ShopModel(Mapping Mapping, bool HasLockingTables);
+/// <summary>Selects the model of a context. It's an interceptor without events, because a pooled context can receive values only through its options.</summary>
+internal sealed record ShopModel(Mapping Mapping, bool HasLockingTables) : IInterceptor;

@@ -17,44 +17,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
 
     [Fact]
     [Tier.Campaign]
-    public async Task Generated_handlers_behave_like_plain_EF_Core_and_never_write_after_a_second_holder()
-    {
-        var count = ReadSetting("ORACLE_HANDLERS", defaultHandlers);
-        var maxFindings = ReadSetting("ORACLE_FINDINGS", 3);
-        var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
-        await using var runner = await Runner.StartAsync(databases, provider);
-        var rules = new FencingInvariants(runner);
-        List<string> findings = [];
-        foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
-        {
-            var handler = generator.Generate(seed);
-            if (seed % SeedsPerProgressLine == 0)
-                TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
-            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
-            foreach (var fencing in FencingModes)
-            {
-                var finding = await rules.CheckAsync(baselineRun, handler, fencing, seed);
-                if (finding is null)
-                    continue;
-
-                var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckEveryPausePointAsync(smaller, fencing));
-                findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {shrunk}");
-            }
-        }
-
-        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Rejections} rejected holders.");
-        Assert.True(findings.Count == 0, string.Join('\n', findings));
-
-        // These minimums ensure that the rules don't pass vacuously.
-        rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
-        rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 5);
-
-        async Task<Finding?> CheckEveryPausePointAsync(Handler handler, Fencing fencing)
-        {
-            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
-            return await rules.CheckAsync(baselineRun, handler, fencing, seed: null);
-        }
-    }
+    public Task Generated_handlers_behave_like_plain_EF_Core_and_never_write_after_a_second_holder() => CheckHandlersAsync(interceptsCommands: true);
 
     /// <summary>Covers the code around a handler: late saves, background tasks, other connections, tenants, migrations and each kind of lock.</summary>
     [Fact]
@@ -94,6 +57,45 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
 
     internal static int ReadSetting(string variable, int defaultValue) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : defaultValue;
+
+    protected async Task CheckHandlersAsync(bool interceptsCommands)
+    {
+        var count = ReadSetting("ORACLE_HANDLERS", defaultHandlers);
+        var maxFindings = ReadSetting("ORACLE_FINDINGS", 3);
+        var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
+        await using var runner = await Runner.StartAsync(databases, provider, interceptsCommands);
+        var rules = new FencingInvariants(runner);
+        List<string> findings = [];
+        foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
+        {
+            var handler = generator.Generate(seed);
+            if (seed % SeedsPerProgressLine == 0)
+                TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
+            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
+            foreach (var fencing in FencingModes)
+            {
+                var finding = await rules.CheckAsync(baselineRun, handler, fencing, seed);
+                if (finding is null)
+                    continue;
+
+                var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckEveryPausePointAsync(smaller, fencing));
+                findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {shrunk}");
+            }
+        }
+
+        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Rejections} rejected holders.");
+        Assert.True(findings.Count == 0, string.Join('\n', findings));
+
+        // These minimums ensure that the rules don't pass vacuously.
+        rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
+        rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 5);
+
+        async Task<Finding?> CheckEveryPausePointAsync(Handler handler, Fencing fencing)
+        {
+            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
+            return await rules.CheckAsync(baselineRun, handler, fencing, seed: null);
+        }
+    }
 }
 
 [Tier.Unit, Extended]
@@ -104,7 +106,13 @@ public sealed class SqliteOracleTests(Databases databases) : OracleTests(databas
 public sealed class SqliteOracleSampleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, defaultHandlers: 100);
 
 [Tier.System]
-public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, defaultHandlers: 50);
+public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, defaultHandlers: 50)
+{
+    // A command interceptor keeps the fence from combining its statements with the application's commands.
+    [Fact]
+    [Tier.Campaign]
+    public Task Generated_handlers_follow_the_same_rules_with_combined_commands() => CheckHandlersAsync(interceptsCommands: false);
+}
 
 [Tier.System]
 public sealed class MySqlOracleTests(Databases databases) : OracleTests(databases, Provider.MySqlConnector, defaultHandlers: 50);

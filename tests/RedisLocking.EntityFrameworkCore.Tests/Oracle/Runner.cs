@@ -3,19 +3,19 @@ using System.Data.Common;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Runs handlers sequentially, each starting from the same rows.</summary>
-internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
+internal sealed class Runner(Shop main, Shop tenant, bool interceptsCommands) : IAsyncDisposable
 {
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly Applications _firstProcess = new(main.Database, Start);
-    private readonly Applications _secondProcess = new(main.Database, Start.AddDays(1));
+    private readonly Applications _firstProcess = new(main.Database, Start, interceptsCommands);
+    private readonly Applications _secondProcess = new(main.Database, Start.AddDays(1), interceptsCommands);
     private (Handler? Handler, ExecutionMode? Mode) _lastRun;
 
-    public static async Task<Runner> StartAsync(Databases databases, Provider provider)
+    public static async Task<Runner> StartAsync(Databases databases, Provider provider, bool interceptsCommands = true)
     {
         var mainShop = await Shop.CreateAsync(databases, provider);
         var tenantShop = await Shop.CreateAsync(databases, provider);
-        return new Runner(mainShop, tenantShop);
+        return new Runner(mainShop, tenantShop, interceptsCommands);
     }
 
     /// <summary>Runs a handler once.</summary>

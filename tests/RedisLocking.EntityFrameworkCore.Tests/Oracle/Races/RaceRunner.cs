@@ -18,6 +18,14 @@ internal sealed class RaceRunner : IAsyncDisposable
 {
     private const int FullStock = 100;
 
+    private const string CountCombinedWritesSql =
+        """
+        CREATE SEQUENCE combined_writes;
+        CREATE FUNCTION count_combined_write() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM nextval(''combined_writes''); RETURN NULL; END';
+        CREATE TRIGGER combined_write BEFORE UPDATE ON products
+        FOR EACH STATEMENT WHEN (current_query() LIKE 'WITH redis_locking_check%') EXECUTE PROCEDURE count_combined_write()
+        """;
+
     // Clocks that start at the same time share their tokens, so no other test may start at these times. The later clock gives the newer tokens.
     private readonly TestLocks _olderLocks = new(new ManualTime(new DateTimeOffset(2035, 1, 1, 0, 0, 0, TimeSpan.Zero)));
     private readonly TestLocks _newerLocks = new(new ManualTime(new DateTimeOffset(2036, 1, 1, 0, 0, 0, TimeSpan.Zero)));
@@ -39,10 +47,15 @@ internal sealed class RaceRunner : IAsyncDisposable
 
     public int LostWithWarning { get; private set; }
 
+    /// <summary>Returns the number of writes that have carried the check of their token. This requires PostgreSQL.</summary>
+    public async Task<long> CountCombinedWritesAsync() => (long)(await TestDatabase.ExecuteScalarAsync(_observer, "SELECT nextval('combined_writes') - 1"))!;
+
     public static async Task<RaceRunner> StartAsync(Databases databases, Provider provider)
     {
         var runner = new RaceRunner(await databases.NewAsync(provider));
         await runner._observer.Database.EnsureCreatedAsync();
+        if (provider == Provider.PostgreSql)
+            await TestDatabase.ExecuteScalarAsync(runner._observer, CountCombinedWritesSql);
         await runner._observer.Database.OpenConnectionAsync();
         Drivers.DisableDiskSync(runner._observer.Database.GetDbConnection());
         if (provider == Provider.PostgreSql)

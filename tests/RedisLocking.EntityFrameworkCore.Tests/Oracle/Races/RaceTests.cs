@@ -29,6 +29,8 @@ public abstract class RaceTests(Databases databases, Provider provider)
         // These minimums ensure that the rules don't pass vacuously.
         runner.WithinGuarantee.ShouldBeGreaterThanOrEqualTo(count / 3);
         runner.RejectedHolders.ShouldBeGreaterThanOrEqualTo(count / 30);
+        if (provider == Provider.PostgreSql)
+            (await runner.CountCombinedWritesAsync()).ShouldBeGreaterThanOrEqualTo(count / 30);
     }
 
     private IEnumerable<(int Seed, Race Race)> GenerateRaces()
