@@ -25,7 +25,7 @@ internal static class DefaultIdleLimits
     /// </returns>
     public static TimeSpan? FindForHandler(IEnumerable<ILockLease> leases)
     {
-        var isBackgroundWork = RunningRequest.Find(static request => request is RunningLease) is not null;
+        var isBackgroundWork = RunningRequest.Find(static request => request.Kind is RequestKind.Work or RequestKind.Job) is not null;
         return isBackgroundWork ? null : leases.Select(GetPauseThreshold).Append(MinForHandler).Max();
     }
 }

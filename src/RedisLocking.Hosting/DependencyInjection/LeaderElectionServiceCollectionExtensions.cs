@@ -54,7 +54,7 @@ public static class LeaderElectionServiceCollectionExtensions
                 var lifetime = provider.GetService<IHostApplicationLifetime>();
                 return new LeaderElectedHost(lazyElection, options, electedService, status, lifetime, provider.GetTime(), provider.GetLogger())
                 {
-                    Fence = options.IsFenced ? provider.GetService<IWorkFence>() : null,
+                    Fence = options.IsFenced ? provider.GetService<IWorkFence>() : provider.GetService<IWorkFence>()?.Unfenced,
                 };
             });
     }

@@ -1,3 +1,5 @@
+using RedisLocking.Jobs;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 
 /// <summary>Tests which transactions get an idle limit if the application has set none, by reading the setting of the database session.</summary>
@@ -8,6 +10,7 @@ public abstract class IdleLimitTests(Databases databases, Provider provider) : L
     public enum Sender
     {
         Job,
+        UnfencedJob,
         RunWithFence,
     }
 
@@ -64,17 +67,19 @@ public abstract class IdleLimitTests(Databases databases, Provider provider) : L
     [Theory]
     [InlineData(Sender.Job, false)]
     [InlineData(Sender.Job, true)]
+    [InlineData(Sender.UnfencedJob, false)]
     [InlineData(Sender.RunWithFence, false)]
     [InlineData(Sender.RunWithFence, true)]
     public async Task Background_work_and_its_messages_have_no_default_limit(Sender sender, bool isFenced)
     {
         Start();
         var original = await ReadLimitAsync();
+        var job = Locks.Job($"outbox-{Id}", new JobOptions { IsFenced = sender == Sender.Job });
 
         if (sender == Sender.RunWithFence)
             await Lease.RunWithFenceAsync(WorkAsync);
         else
-            await Locks.Job($"outbox-{Id}").RunOnceAsync(DateTimeOffset.FromUnixTimeSeconds(Time.GetUtcNow().ToUnixTimeSeconds()), (_, _) => WorkAsync());
+            await job.RunOnceAsync(DateTimeOffset.FromUnixTimeSeconds(Time.GetUtcNow().ToUnixTimeSeconds()), (_, _) => WorkAsync());
 
         await StockShouldBeAsync(98);
 
