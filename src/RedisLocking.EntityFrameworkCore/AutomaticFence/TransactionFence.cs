@@ -17,7 +17,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         foreach (var held in HeldLock.From(request))
         {
             held.OnNeededAfterRequest();
-            transactions.Latest?.InnerLocks.Enqueue(held);
+            transactions.Latest?.OnInnerRequestStarted(held);
 
             // A lease that is reused from a previous request might have been acquired before the snapshot was created.
             var isNewLease = held.Request == request;

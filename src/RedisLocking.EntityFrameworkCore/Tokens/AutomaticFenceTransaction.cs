@@ -23,6 +23,9 @@ internal sealed class AutomaticFenceTransaction(object identity)
     private RowUpdateGate? _updateGate;
     private PauseState? _pause;
 
+    // The locks of all requests that have started inside the transaction. These requests can run in parallel.
+    private ConcurrentQueue<HeldLock>? _innerLocks;
+
     public object Identity => identity;
 
     /// <summary>Gets the underlying transaction, or null for a <c>TransactionScope</c> or a combined write.</summary>
@@ -30,9 +33,6 @@ internal sealed class AutomaticFenceTransaction(object identity)
 
     /// <summary>Gets the locks whose tokens must pass the check before the transaction can commit.</summary>
     public LockSet Locks { get; private set; } = [];
-
-    /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
-    public ConcurrentQueue<HeldLock> InnerLocks { get; } = new();
 
     /// <summary>Gets the gate that is closed while this transaction updates its fence rows and commits.</summary>
     public RowUpdateGate UpdateGate => LazyInitializer.EnsureInitialized(ref _updateGate, static () => new RowUpdateGate());
@@ -186,8 +186,10 @@ internal sealed class AutomaticFenceTransaction(object identity)
     public bool IsSameAs(AutomaticFenceTransaction other) =>
         DriverTransaction is null ? identity.Equals(other.Identity) : DriverTransaction == other.DriverTransaction;
 
-    /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
-    public void DependOnRecordedInnerLocks() => DependOn([.. InnerLocks.Where(held => held.WasRecorded)]);
+    public void OnInnerRequestStarted(HeldLock held) => LazyInitializer.EnsureInitialized(ref _innerLocks, static () => []).Enqueue(held);
+
+    /// <summary>Makes the commit depend on each lock of an inner request whose token any context has recorded.</summary>
+    public void DependOnRecordedInnerLocks() => DependOn([.. _innerLocks?.Where(static held => held.WasRecorded) ?? []]);
 
     /// <summary>Reports locks that have become part of the transaction after it created its snapshot.</summary>
     public void AddLocksAfterSnapshot(IEnumerable<HeldLock> locks)

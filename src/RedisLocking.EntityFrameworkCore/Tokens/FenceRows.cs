@@ -70,7 +70,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public async Task<LockSet> FindWrittenByOtherAsync(SqlSession session, LockSet locks, CancellationToken cancellationToken)
     {
         List<HeldLock> found = [];
-        foreach (var held in locks.Where(IsWrittenByOther))
+        foreach (var held in locks.FindAll(IsWrittenByOther))
         {
             var holders = await GetLeaseState(held).ConfirmOtherHoldersAsync(session, Table, held.Entry.Name, cancellationToken).ConfigureAwait(false);
             if (holders.Exists(holder => holder.IsExclusive))

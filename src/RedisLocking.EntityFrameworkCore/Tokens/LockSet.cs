@@ -63,6 +63,8 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
             index++;
         if (index == Count)
             return this;
+        if (Count == 1)
+            return Empty;
 
         List<HeldLock> found = [.. _locks.AsSpan(0, index)];
         foreach (var held in _locks.AsSpan(index + 1))
@@ -76,7 +78,7 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
 
     public LockSet Except(LockSet other)
     {
-        if (other.Count == 0)
+        if (Count == 0 || other.Count == 0)
             return this;
 
         return other == this ? Empty : FindAll(held => !other.Contains(held));
