@@ -8,7 +8,7 @@ public sealed class LayerTests
 {
     // Source generators don't run in these tests, so the files that depend on generated code don't compile.
     private static readonly string[] ProjectsWithGeneratedCode = ["RedisLocking.Cli", "RedisLocking.Server"];
-    private static readonly string[] FilesWithGeneratedCode = ["Problems/ProblemJson.cs", "Commands/RawSql.cs"];
+    private static readonly string[] FilesWithGeneratedCode = ["Problems/ProblemJson.cs", "Commands/RawSql.cs", "Commits/WriteKind.cs"];
 
     public static TheoryData<string> Projects => [.. PartTable.Current.LayeredProjects];
 
