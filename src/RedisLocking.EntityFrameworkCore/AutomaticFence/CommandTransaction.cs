@@ -19,14 +19,14 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     public DbCommand Command => command;
 
-    /// <summary>Gets or sets the reader of the command's results. The transaction can't be committed before it's closed.</summary>
-    public DbDataReader? Reader { get; set; }
+    /// <summary>Gets the reader of the command's results. The transaction can't be committed before it's closed.</summary>
+    public DbDataReader? Reader { get; private set; }
 
-    /// <summary>Gets or sets whether the command is raw SQL, which might commit or roll back the transaction.</summary>
-    public bool MayBeEndedByCommand { get; set; }
+    /// <summary>Gets whether the command is raw SQL, which might commit or roll back the transaction.</summary>
+    public bool MayBeEndedByCommand { get; private set; }
 
-    /// <summary>Gets or sets the exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
-    public LockLostException? WriteRejection { get; set; }
+    /// <summary>Gets the exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
+    public LockLostException? WriteRejection { get; private set; }
 
     /// <summary>Begins a transaction for the command, or returns null if the connection doesn't allow one.</summary>
     /// <remarks>
@@ -45,6 +45,12 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
             return null;
         }
     }
+
+    public void OnReaderOpened(DbDataReader reader) => Reader = reader;
+
+    public void OnCommandMayEndIt() => MayBeEndedByCommand = true;
+
+    public void OnMadeReadOnly(LockLostException writeRejection) => WriteRejection = writeRejection;
 
     /// <summary>
     /// Appends the commit to the command, which saves a round trip. As with autocommit, the write is then committed while its results are read.

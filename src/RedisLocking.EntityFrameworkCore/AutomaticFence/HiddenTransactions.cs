@@ -34,7 +34,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     public void OnReaderOpened(DbCommand command, DbDataReader reader)
     {
         if (_current?.Command == command)
-            _current.Reader = reader;
+            _current.OnReaderOpened(reader);
     }
 
     public bool IsOpenFor(DbCommand command) => _current?.Command == command;
@@ -110,7 +110,8 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
 
         if (includesCommit)
             hidden.AppendCommit();
-        hidden.MayBeEndedByCommand = steps.HasFlag(FenceSteps.WatchForCommit) && !includesCommit;
+        else if (steps.HasFlag(FenceSteps.WatchForCommit))
+            hidden.OnCommandMayEndIt();
         _current = hidden;
         return hidden.Guarded;
     }
@@ -144,7 +145,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
                 var session = hidden.Guarded.FindSession(connection.DbConnection)!;
                 await checker.Rows.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
                 var superseded = hidden.Guarded.Locks.First(held => !hidden.Guarded.HasLockedRow(held));
-                hidden.WriteRejection = checker.Rows.CreateRejection(superseded);
+                hidden.OnMadeReadOnly(checker.Rows.CreateRejection(superseded));
             }
 
             usesTransaction = result != CheckResult.Skipped;

@@ -279,7 +279,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
             if (previous.WasRecorded)
                 isSuperseded = await HasResultAsync(session, Database.LockNewerRow, previous, cancellationToken).ConfigureAwait(false);
             if (!isSuperseded)
-                GetLeaseState(previous).Successor = held.Lease;
+                GetLeaseState(previous).OnReplacedBy(held.Lease);
         }
     }
 

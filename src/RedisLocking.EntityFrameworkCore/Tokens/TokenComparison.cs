@@ -166,7 +166,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
                 held.OnRolledBackAfterRead();
             held.OnRecorded(check.Transaction);
             checker.SnapshotWarning.Check(check.Transaction, [held], LockEnlistment.TokenRecorded);
-            Rows.GetLeaseState(held).IsRecorded = true;
+            Rows.GetLeaseState(held).OnRecorded();
         }
 
         var state = check.Transaction is null ? RowState.Recorded : RowState.Updated;

@@ -14,17 +14,17 @@ internal sealed class LeaseFenceState(string location) : ILeaseState
 
     public string Key => location;
 
-    /// <summary>Gets or sets whether an EF Core context has recorded the lease's fencing token. It remains true even if that write is rolled back.</summary>
-    public bool IsRecorded { get; set; }
+    /// <summary>Gets whether an EF Core context has recorded the lease's fencing token. It remains true even if that write is rolled back.</summary>
+    public bool IsRecorded { get; private set; }
 
-    /// <summary>Gets or sets whether <see cref="SqlFence"/> has accepted the lease in at least one transaction.</summary>
-    public bool HasGuarded { get; set; }
+    /// <summary>Gets whether <see cref="SqlFence"/> has accepted the lease in at least one transaction.</summary>
+    public bool HasGuarded { get; private set; }
 
     /// <summary>
-    /// Gets or sets a later lease on the same lock from the same service scope, whose fencing token is checked instead of this lease's. It's set only if no
+    /// Gets a later lease on the same lock from the same service scope, whose fencing token is checked instead of this lease's. It's set only if no
     /// other holder has recorded a token in between, or if this lease's token was never recorded.
     /// </summary>
-    public ILockLease? Successor { get; set; }
+    public ILockLease? Successor { get; private set; }
 
     public static LeaseFenceState GetOrCreate(ILockLease singleLockLease, DbConnection connection, SqlTable table)
     {
@@ -32,6 +32,12 @@ internal sealed class LeaseFenceState(string location) : ILeaseState
         var states = LeaseStates.From(singleLockLease);
         return states.Find<LeaseFenceState>(tableLocation) ?? states.GetOrAdd(new LeaseFenceState(tableLocation));
     }
+
+    public void OnRecorded() => IsRecorded = true;
+
+    public void OnGuarded() => HasGuarded = true;
+
+    public void OnReplacedBy(ILockLease successor) => Successor = successor;
 
     /// <summary>Adds a transaction that has locked the row, and removes those that no longer have their row lock.</summary>
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(

@@ -226,7 +226,7 @@ public sealed class SqlFence
         foreach (var entry in entries)
         {
             var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);
-            state.HasGuarded = true;
+            state.OnGuarded();
             state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRecord.Contains(entry), IsAutomatic: false));
         }
     }
