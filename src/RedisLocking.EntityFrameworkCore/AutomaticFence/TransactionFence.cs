@@ -55,9 +55,11 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     /// <summary>Reports the first guard of a new transaction. No savepoint can undo it, so the commit doesn't check those rows again.</summary>
     public void AfterFirstGuard(ILockLease lease)
     {
-        // The guard doesn't write a row that another transaction of the lease has locked.
+        // The guard doesn't write a row that another transaction of the lease has locked, and only the commit's check links the previous leases.
         var guarded = lease.Flatten().ToHashSet();
-        var written = HeldLock.FromCurrentFlow().FindAll(held => guarded.Contains(held.Lease) && !checker.Rows.IsLockedByOther(held));
+        var written = HeldLock.FromCurrentFlow()
+            .FindAll(held => guarded.Contains(held.Lease) && held.PreviousLeases.Count == 0)
+            .FindAll(held => checker.Rows.GetLeaseState(held).WasLastWrittenBy(connection.DbConnection));
         checker.KnownRows.SetState(written, RowState.Updated, transactions.GetCurrent());
     }
 
@@ -78,6 +80,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         if (isExposed)
             checker.KnownRows.Clear();
         await CommitCheck.RunAsync(checker, transaction, transaction.Effect, cancellationToken).ConfigureAwait(false);
+        AdoptTokensOfGuard(transaction);
         if (transaction.Effect.Writes())
             checker.Warnings.OnWriteChecked(transaction.Locks);
         transaction.OnSendingCommit();
@@ -148,4 +151,17 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     /// <summary>Returns the exception to throw if an operation on a transaction has failed because the database terminated it, and otherwise null.</summary>
     public LockException? DetectTermination(DbTransaction transaction, Exception failure) =>
         transactions.Latest?.DriverTransaction == transaction ? checker.Terminations.Detect(transactions.Latest, failure) : null;
+
+    // The check has skipped the rows of AfterFirstGuard, so it hasn't noted that their tokens are recorded.
+    private void AdoptTokensOfGuard(AutomaticFenceTransaction transaction)
+    {
+        foreach (var held in transaction.Locks)
+        {
+            if (checker.KnownRows.GetState(held, transaction) != RowState.Updated || checker.Rows.GetLeaseState(held) is not { IsRecorded: false } state)
+                continue;
+
+            held.OnRecorded(transaction);
+            state.OnRecorded();
+        }
+    }
 }
