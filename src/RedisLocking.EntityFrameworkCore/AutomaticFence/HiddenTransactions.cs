@@ -84,7 +84,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
         if (unrecorded.Count > 0)
             await checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
 
-        if (combined is not null)
+        if (combined is { IsProcedureCall: false })
         {
             var implicitTransaction = await CombinedWrite.TrySendAsync(checker, combined, locks, cancellationToken).ConfigureAwait(false);
             if (combined.WasSent)

@@ -24,6 +24,9 @@ internal sealed class CombinedCommand(DbCommand original) : SqlSession(original.
     /// <summary>Gets whether the application's command was sent, so that EF Core must not execute it.</summary>
     public bool WasSent => _execution is not null;
 
+    /// <summary>Gets whether the command calls a stored procedure, which can't have a <c>WITH</c> clause.</summary>
+    public bool IsProcedureCall => original.CommandText.StartsWith("CALL ", StringComparison.Ordinal);
+
     /// <summary>Runs and commits a statement, and sends the application's query after it.</summary>
     public override async Task<object[]?> FindAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
     {
