@@ -26,6 +26,10 @@ public sealed class SqlServerRunWithFenceTests(Databases databases) : RunWithFen
 
 [Trait("Category", "Databases")]
 [Tier.System]
+public sealed class SqlServerRunLockedTests(Databases databases) : RunLockedContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
 public sealed class SqlServerEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
