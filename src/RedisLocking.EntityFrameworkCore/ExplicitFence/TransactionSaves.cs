@@ -6,8 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
 
 /// <summary>Tracks the saves of a transaction, and how a rollback to a savepoint affects them.</summary>
 /// <remarks>
-/// A guard (the token check of <c>[Fenced]</c> or <c>GuardAsync</c>) can save pending changes on the application's behalf. If those changes were made before
-/// a savepoint and saved after it, a rollback to that savepoint loses them: the application still expects them, but EF Core considers them saved.
+/// A guard can save pending changes on the application's behalf. If those changes were made before a savepoint and saved after it, a rollback to that
+/// savepoint loses them: the application still expects them, but EF Core considers them saved.
 /// </remarks>
 internal sealed class TransactionSaves(DbContext context)
 {

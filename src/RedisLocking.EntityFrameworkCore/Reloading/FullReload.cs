@@ -7,8 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Reloading;
 /// <summary>Reloads all entities of a context, which must have no detected changes to preserve. Cascading must be turned off.</summary>
 /// <param name="history">The history of the context.</param>
 /// <param name="guard">
-/// The state of the guard that requests the reload. A guard checks a lock's fencing token in a transaction, and its reload preserves the changes that EF Core
-/// hasn't detected. Null if no guard requests the reload, in which case those changes are discarded.
+/// The state of the guard that requests the reload, which preserves the changes that EF Core hasn't detected. If it's null, those changes are discarded.
 /// </param>
 internal sealed class FullReload(TrackingHistory history, FullReload.GuardState? guard)
     : EntityReload(history, new RowComparison(history, guard?.Saved) { ComparesOriginals = guard is { DetectsChanges: false } })
