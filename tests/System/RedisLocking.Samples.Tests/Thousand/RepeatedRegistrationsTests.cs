@@ -13,7 +13,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
 {
     private const int Concurrency = 16;
 
-    // docs/contributing/development.md describes how to run the full-size test.
+    // docs/contributing/ci.md describes how to run the full-size test.
     private static readonly int Registrations = int.Parse(Environment.GetEnvironmentVariable("REGISTRATIONS") ?? "100", CultureInfo.InvariantCulture);
 
     private readonly string _keySpace = $"repeated-{Guid.NewGuid():N}";
