@@ -95,9 +95,5 @@ internal static class Startup
         #region guide-endpoint-wait
         app.MapPost("/orders/{id}/ship", [Locked("order:{id}", WaitMilliseconds = 5000)] (int id) => ShipAsync(id));
         #endregion
-
-        #region guide-proceed
-        app.MapPost("/import", ImportAsync).RequireLock("import", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
-        #endregion
     }
 }
