@@ -30,7 +30,7 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
     public static RegistrationScenario Variants { get; } = new(
         "variants",
         "the registration with other handlers and databases",
-        TimeSpan.FromSeconds(110),
+        TimeSpan.FromSeconds(135),
         [
             new("transaction behavior", RegistrationWork.TransactionBehavior),
             new("three rows", RegistrationWork.ThreeRows),
