@@ -85,7 +85,7 @@ public sealed class PackageTests(PackedClone clone)
         await using var archive = clone.Open(package);
 
         (await Nuspec.ReadAsync(archive)).Dependencies
-            .Where(dependency => dependency.Key.StartsWith("Microsoft."))
+            .Where(dependency => dependency.Key.StartsWith("Microsoft.", StringComparison.Ordinal))
             .ShouldAllBe(dependency => dependency.Value == (dependency.Key == "Microsoft.EntityFrameworkCore.Relational" ? "10.0.4" : "10.0.0"));
     }
 
