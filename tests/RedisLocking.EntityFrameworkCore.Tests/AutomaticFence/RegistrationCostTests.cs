@@ -10,8 +10,12 @@ namespace RedisLocking.EntityFrameworkCore.Tests.AutomaticFence;
 [Tier.System]
 public sealed class RegistrationCostTests(Databases databases) : ShopTest(databases, Provider.PostgreSql)
 {
-    // A Debug build allocates for every asynchronous call, which accounts for a third of this limit.
+#if DEBUG
+    // A Debug build also allocates for each asynchronous call that completes synchronously.
     private const int MaxFenceBytes = 48 * 1024;
+#else
+    private const int MaxFenceBytes = 35 * 1024;
+#endif
     private const int Runs = 20;
 
     private static readonly AsyncLocal<ConcurrentQueue<Exception>?> Thrown = new();
@@ -75,7 +79,7 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
     }
 
     [Fact]
-    public async Task Fence_allocates_at_most_48_KB_for_a_registration()
+    public async Task Fence_allocates_a_bounded_amount_for_a_registration()
     {
         var plain = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: false));
         var fenced = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: true));
