@@ -24,6 +24,10 @@ internal sealed partial record WriteKind(bool ReportsRows, bool IsAtomic)
     [GeneratedRegex(@"^(--[^\n]*\n\s*)*(INSERT|UPDATE|DELETE|MERGE)\b", Options, Timeout.Infinite)]
     private static partial Regex CountedStatement { get; }
 
+    // Matches any opening parenthesis, except that of a PostgreSQL function that only changes a setting or acquires an advisory lock.
+    [GeneratedRegex(@"(?<!\b(set_config|pg_(try_)?advisory_\w+)\s*)\(", Options, Timeout.Infinite)]
+    private static partial Regex PossibleFunctionCall { get; }
+
     /// <summary>Returns the kind of a command of <c>SaveChanges</c>.</summary>
     /// <param name="isSingleStatement">Whether the command is known to write only one row.</param>
     public static WriteKind ForSave(bool isSingleStatement) => new(ReportsRows: false, IsAtomic: isSingleStatement) { IsSave = true };
@@ -34,9 +38,9 @@ internal sealed partial record WriteKind(bool ReportsRows, bool IsAtomic)
         if (source is CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete)
             return SingleStatement;
 
-        // ExecuteSql discards the rows of a SELECT, so such a statement is sent for the effect of a function.
+        // ExecuteSql discards the rows of a SELECT, so a function that it calls is assumed to write.
         var effect = RawSql.GetEffect(sql, database);
-        var callsFunction = effect is SqlEffect.RawQuery && source is CommandSource.ExecuteSqlRaw;
+        var callsFunction = effect is SqlEffect.RawQuery && source is CommandSource.ExecuteSqlRaw && PossibleFunctionCall.IsMatch(sql);
         if (!effect.Writes() && !callsFunction)
             return null;
         if (effect is SqlEffect.Unguardable)

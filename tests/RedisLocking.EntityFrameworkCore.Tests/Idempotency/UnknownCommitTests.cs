@@ -120,6 +120,17 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
         (await RunAndThrowAsync(app, "unlocked", db => db.Database.ExecuteSqlAsync($"CALL purchase({Id})"))).ShouldBe((Gone, 1, 0));
     }
 
+    [Theory]
+    [InlineData("SELECT 1")]
+    [InlineData("SELECT set_config('app.tenant', 'north', false)")]
+    [InlineData("SELECT pg_advisory_xact_lock (42)")]
+    public async Task Query_that_ExecuteSql_sends_without_a_function_that_can_write_does_not_keep_the_key(string sql)
+    {
+        var app = await StartAsync();
+
+        (await RunAndThrowAsync(app, "unlocked", db => db.Database.ExecuteSqlRawAsync(sql))).ShouldBe((Ok, 0, 1));
+    }
+
     [Fact]
     public async Task Observing_a_successful_request_adds_no_round_trip_to_the_database()
     {
