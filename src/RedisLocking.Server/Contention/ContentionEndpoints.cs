@@ -20,7 +20,7 @@ internal static class ContentionEndpoints
         await survey.RefreshAsync(context.RequestAborted);
         var waitersReadAt = survey.WaitersReadAt;
         var waiterCounts = index.WaiterCounts;
-        var (since, contended, isComplete) = contention.GetContended(Includes);
+        var (since, contended, isComplete) = contention.GetContended(Includes, waiterCounts.ContainsKey);
         var statisticsByName = contended.ToDictionary(statistics => statistics.Name, StringComparer.Ordinal);
         var namesWithWaiters = waiterCounts
             .Where(pair => Includes(pair.Key))

@@ -34,8 +34,10 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
     /// <summary>Returns the locks that had conflicts, ordered by their number of conflicts and then by their total wait.</summary>
     /// <param name="includes">Selects locks by name.</param>
+    /// <param name="hasWaiters">Selects the locks to return even without a conflict, because their waits haven't completed yet.</param>
     /// <returns>The start of the measured time, the locks, and whether both periods had room for every contended lock.</returns>
-    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks, bool IsComplete) GetContended(Func<string, bool> includes)
+    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks, bool IsComplete) GetContended(
+        Func<string, bool> includes, Func<string, bool>? hasWaiters = null)
     {
         Dictionary<string, Counts> sumsByName;
         DateTimeOffset since;
@@ -49,7 +51,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         }
 
         var locks = sumsByName
-            .Where(pair => pair.Value.Conflicts > 0)
+            .Where(pair => pair.Value.Conflicts > 0 || hasWaiters?.Invoke(pair.Key) == true)
             .OrderByDescending(pair => pair.Value.Conflicts)
             .ThenByDescending(pair => pair.Value.TotalWaitSeconds)
             .ThenBy(pair => pair.Key, StringComparer.Ordinal)

@@ -133,6 +133,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
             await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Waiters in queue order" }).GetByRole(AriaRole.Rowheader)).ToHaveCountAsync(22);
             await page.Link("Contention").ClickAsync();
             await Expect(page.Page.Locator("td[data-label=Waiting]")).ToHaveTextAsync("22");
+            await Expect(page.Page.Locator("td[data-label=Acquired]")).ToHaveTextAsync("1");
             (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks")[0].GetProperty("waiters").GetInt32().ShouldBe(22);
 
             foreach (var request in requests)
