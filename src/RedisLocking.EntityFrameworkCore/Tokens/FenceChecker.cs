@@ -53,6 +53,10 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         if (!Rows.Provider.CommitsInCommand || interceptors.ForCommands || interceptors.ForConnections)
             return false;
 
+        // With "Max Auto Prepare", Npgsql can corrupt the prepared statements of a connection if a statement fails repeatedly, as a combined one can.
+        if (connection.DbConnection.ConnectionString.Contains("Prepare", StringComparison.OrdinalIgnoreCase))
+            return false;
+
         // Multiple leases of one lock need multiple statements. A job records its token only once, and doesn't update its row with each write.
         return !locks.HasRepeatedNames && !locks.Exists(static held => held.Request.Kind == RequestKind.Job);
     }

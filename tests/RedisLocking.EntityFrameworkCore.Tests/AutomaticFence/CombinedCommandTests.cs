@@ -80,6 +80,29 @@ public sealed class CombinedCommandTests(Databases databases) : LockedShopTest(d
         await StockShouldBeAsync(42);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("Max Auto Prepare=20;Auto Prepare Min Usages=1")]
+    public async Task Writes_succeed_on_a_table_whose_rule_prevents_a_WITH_clause(string settings)
+    {
+        const int Purchases = 12;
+        await using var administrator = Database.NewShop();
+        await TestDatabase.ExecuteScalarAsync(administrator, $"CREATE TABLE audit{Id} (id int)");
+        await TestDatabase.ExecuteScalarAsync(administrator, $"CREATE RULE audit AS ON UPDATE TO products DO ALSO INSERT INTO audit{Id} VALUES (NEW.id)");
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};{settings}" });
+        try
+        {
+            for (var count = 0; count < Purchases; count++)
+                await RunLockedAsync(() => BuyAsync(Db));
+        }
+        finally
+        {
+            await TestDatabase.ExecuteScalarAsync(administrator, "DROP RULE audit ON products");
+        }
+
+        await StockShouldBeAsync(100 - Purchases);
+    }
+
     private async Task InsertElsewhereAsync(FakeLease lease)
     {
         await using var db = Database.NewShop();
