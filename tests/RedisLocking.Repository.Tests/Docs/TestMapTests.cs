@@ -1,14 +1,17 @@
+using System.Text.RegularExpressions;
 using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Verifies that the tables in tests/README.md are complete and refer to existing folders.</summary>
 [Tier.Unit]
-public sealed class TestMapTests
+public sealed partial class TestMapTests
 {
     private const string Page = "tests/README.md";
 
     private static readonly IReadOnlyList<IReadOnlyList<string>> SourceRows = MarkdownTable.Find(Page, "Source project").Rows;
+
+    private static readonly IReadOnlyList<IReadOnlyList<string>> EfCoreRows = MarkdownTable.Find(Page, "EF Core folder").Rows;
 
     private static readonly Dictionary<string, string> SourceProjects = ProjectFile.ReadAll("src").ToDictionary(GetShortName, GetFolder);
 
@@ -47,6 +50,22 @@ public sealed class TestMapTests
         locations.Except(TestProjects.Keys).Except(testFolders).ShouldBeEmpty();
     }
 
+    [Fact]
+    public void Test_map_has_a_filter_for_every_folder_of_the_EF_Core_package() =>
+        EfCoreRows.Select(row => row[0].Trim('`')).ShouldBe(GetSubfolders(SourceProjects["EntityFrameworkCore"]), ignoreOrder: true);
+
+    // A name that selects no tests would otherwise be ignored without an error.
+    [Fact]
+    public void Every_name_in_an_EF_Core_filter_is_a_test_folder_or_a_concrete_class()
+    {
+        var project = TestProjects["EntityFrameworkCore.Tests"];
+        var sources = string.Concat(RepositoryFiles.Find(project, "*.cs").Select(RepositoryFiles.Read));
+        var concreteClasses = ConcreteClass().Matches(sources).Select(match => match.Groups["name"].Value);
+        var names = EfCoreRows.SelectMany(row => row[1].Trim('`').Split(','));
+
+        names.Except(GetSubfolders(project)).Except(concreteClasses).ShouldBeEmpty();
+    }
+
     private static IEnumerable<string> GetSubfolders(string folder) => RepositoryFiles.Find(folder, "*.cs")
         .Select(file => file[folder.Length..].Split('/'))
         .Where(segments => segments.Length > 1)
@@ -58,4 +77,7 @@ public sealed class TestMapTests
     private static string GetFolder(ProjectFile project) => project.Path[..(project.Path.LastIndexOf('/') + 1)];
 
     private static string RemovePrefix(string name) => name.Replace("RedisLocking.", "", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"public sealed (partial )?class (?<name>\w+)", RegexOptions.ExplicitCapture)]
+    private static partial Regex ConcreteClass();
 }
