@@ -27,7 +27,7 @@ public sealed partial class PackageVersionTests
 
     [Fact]
     public void Every_package_is_pinned_to_an_exact_version() =>
-        Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
+        Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(EntityFrameworkVersion)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
             .ShouldAllBe(pin => ExactVersion().IsMatch(pin.Value));
 
     [Theory]
