@@ -55,7 +55,9 @@ internal sealed class LockSwitch(bool findsTrackedEntities)
 
         // The reload runs queries too, and its lock must not change while it does.
         _isLastQueryFromTest = !_isFinding && !IsCalledByLibrary();
-        if (_isLastQueryFromTest)
+
+        // A lazy load can start while another query creates its results. EF Core permits that only in the execution context of that query.
+        if (_isLastQueryFromTest && _openQueries.Count == 0)
             SwitchLock(context);
     }
 
