@@ -11,7 +11,7 @@
 #
 #   --suite NAME,...   runs only these suites
 #   --case PATTERN     runs only the cases whose name matches this regular expression
-#   --all              runs every specification test instead of a sample, which takes hours
+#   --all              runs every specification test instead of a sample, which takes much longer
 #   --seed NUMBER      selects another sample, and generates other programs. The default is 1
 #   --verbose          also prints the accepted and the unusable cases, and the stack traces of failures
 #   --no-build         uses the previous build

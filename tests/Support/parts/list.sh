@@ -15,7 +15,7 @@ describe() {
     net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
     wine) echo '20 min|the demo, the tool, and the quick tests of all five parts on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
-    efcore) echo "15 min|EF Core's specification tests with the fence, and generated programs on their models" ;;
+    efcore) echo "5 min|EF Core's specification tests with the fence, and generated programs on their models" ;;
     servers) echo '2 min|each feature on Redis 6.2, and on the newest Redis and Valkey; other suites and servers on request' ;;
     native) echo '2 min|redislock as a native executable' ;;
     clients) echo '2 min|the Python and TypeScript clients' ;;
