@@ -12,6 +12,7 @@ namespace RedisLocking.Tests.Connections;
 public sealed class StuckClientTests
 {
     private const int UnresponsiveEventId = 16;
+    private const int RecreatedEventId = 22;
 
     [Fact]
     public async Task Stuck_client_is_replaced_and_callbacks_receive_the_new_client()
@@ -110,7 +111,9 @@ public sealed class StuckClientTests
         var next = await connection.OpenAsync();
         await next.GetDatabase().PingAsync().WithTestTimeout();
         openedClients.ShouldBe([stuck, next]);
-        await Eventually.BecomesTrueAsync(() => log.CountEvent(UnresponsiveEventId) == 1, "the warning is logged");
+
+        // On a busy machine, the client can also be disconnected during the probe, which is logged as the reason instead of a warning.
+        await Eventually.BecomesTrueAsync(() => log.CountEvent(UnresponsiveEventId) + log.CountEvent(RecreatedEventId) == 1, "the replacement is logged");
     }
 
     private static async Task AssertRestartLogsNoWarningAsync(string connectionString, RedisServer server)
