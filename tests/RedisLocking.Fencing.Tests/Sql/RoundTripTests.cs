@@ -22,10 +22,10 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
             1, // SqlFence
             1, // SqlFence with three locks and an idle limit
             1, // GuardAsync in EF Core
-            4, // [Fenced]
+            3, // [Fenced]
             3, // GuardOwnTransactions with an application-managed transaction
-            2, // A query and a save without a transaction
-            2, // The same under three locks
+            0, // A query and a save without a transaction, which carry the statements of the fence
+            0, // The same under three locks
             11, // Ten FromSql reads
         ]);
     }
