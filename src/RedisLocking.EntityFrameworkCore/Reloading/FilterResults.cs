@@ -12,7 +12,7 @@ internal sealed class FilterResults(IModel model)
 {
     private readonly Dictionary<IEntityType, string[]> _filterTablesByType = FilterTables.Find(model);
     private readonly Dictionary<IEntityType, int> _writeCountsByType = [];
-    private readonly ConditionalWeakTable<object, Result> _results = [];
+    private ConditionalWeakTable<object, Result>? _results;
 
     /// <summary>
     /// Counts a write for each entity type whose filters read a table that the SQL mentions. The text is searched because raw SQL and bulk updates don't
@@ -31,12 +31,17 @@ internal sealed class FilterResults(IModel model)
     {
         // A passing result is needed only if the filters read other rows. Otherwise, a reload recognizes a newly hidden row by its changed values.
         if (!passes || _filterTablesByType.ContainsKey(entry.Metadata.GetRootType()))
+        {
+            _results ??= [];
             _results.AddOrUpdate(entry.Entity, new(passes, GetWriteCount(entry)));
+        }
         else
+        {
             Forget(entry);
+        }
     }
 
-    public void Forget(EntityEntry entry) => _results.Remove(entry.Entity);
+    public void Forget(EntityEntry entry) => _results?.Remove(entry.Entity);
 
     /// <summary>Forgets that a modified entity has passed the filters, because the application's change might hide its row.</summary>
     public void OnModified(EntityEntry entry)
@@ -45,14 +50,15 @@ internal sealed class FilterResults(IModel model)
             Forget(entry);
     }
 
-    public bool WasHidden(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && !result.Passes;
+    public bool WasHidden(EntityEntry entry) => FindResult(entry) is { Passes: false };
 
     /// <summary>
     /// Returns whether the entity passed the filters when they were last evaluated, and this context has since written neither the entity nor a table that
     /// the filters read. The result can be true only for an entity type whose filters read other rows.
     /// </summary>
-    public bool ShouldStillPass(EntityEntry entry) =>
-        _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.WriteCount == GetWriteCount(entry);
+    public bool ShouldStillPass(EntityEntry entry) => FindResult(entry) is { Passes: true } result && result.WriteCount == GetWriteCount(entry);
+
+    private Result? FindResult(EntityEntry entry) => _results is not null && _results.TryGetValue(entry.Entity, out var result) ? result : null;
 
     private int GetWriteCount(EntityEntry entry) => _writeCountsByType.GetValueOrDefault(entry.Metadata.GetRootType());
 

@@ -13,9 +13,12 @@ internal sealed class LoadedValues
 {
     private static readonly ConditionalWeakTable<IEntityType, IPropertyBase[]> MembersThatHideChanges = [];
 
-    private readonly ConditionalWeakTable<object, ValueSnapshot> _snapshotsByValue = [];
-    private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _originalsByEntity = [];
+    // A weak table has a finalizer, and most contexts need neither of these.
+    private ConditionalWeakTable<object, ValueSnapshot>? _snapshotsByValue;
+    private ConditionalWeakTable<object, Dictionary<IProperty, object?>>? _originalsByEntity;
     private List<(object Value, ValueSnapshot Snapshot)> _snapshotsBeingSaved = [];
+
+    private ConditionalWeakTable<object, ValueSnapshot> SnapshotsByValue => _snapshotsByValue ??= [];
 
     /// <summary>Determines whether an entity type has a value whose in-place changes EF Core might not detect.</summary>
     public static bool CanHideChanges(IEntityType type) => GetMembersThatHideChanges(type).Length > 0;
@@ -31,17 +34,20 @@ internal sealed class LoadedValues
         foreach (var (value, snapshot) in SnapshotContents(entry, GetMembersThatHideChanges(entry.Metadata)))
         {
             if (overwrite)
-                _snapshotsByValue.AddOrUpdate(value, snapshot);
+                SnapshotsByValue.AddOrUpdate(value, snapshot);
             else
-                _snapshotsByValue.TryAdd(value, snapshot);
+                SnapshotsByValue.TryAdd(value, snapshot);
         }
     }
 
     /// <summary>Stores the current values as the original ones if the entity's change tracking strategy retains none.</summary>
     public void RememberOriginals(EntityEntry entry)
     {
-        if (LacksOriginals(entry))
-            _originalsByEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, CreateSnapshot));
+        if (!LacksOriginals(entry))
+            return;
+
+        _originalsByEntity ??= [];
+        _originalsByEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, CreateSnapshot));
     }
 
     /// <summary>Takes snapshots of the values that a save will write. An in-place change remains unsaved if the save writes only other columns.</summary>
@@ -51,7 +57,7 @@ internal sealed class LoadedValues
     public void OnSaved()
     {
         foreach (var (value, snapshot) in _snapshotsBeingSaved)
-            _snapshotsByValue.AddOrUpdate(value, snapshot);
+            SnapshotsByValue.AddOrUpdate(value, snapshot);
         _snapshotsBeingSaved = [];
     }
 
@@ -102,12 +108,14 @@ internal sealed class LoadedValues
         if (!LacksOriginals(property.EntityEntry))
             return property.OriginalValue;
 
-        return _originalsByEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
+        return _originalsByEntity is not null && _originalsByEntity.TryGetValue(property.EntityEntry.Entity, out var originals)
+            ? originals[property.Metadata]
+            : property.CurrentValue;
     }
 
     private ValueSnapshot? FindSnapshot(IProperty property, object? value)
     {
-        if (value is null || !_snapshotsByValue.TryGetValue(value, out var snapshot))
+        if (value is null || _snapshotsByValue is null || !_snapshotsByValue.TryGetValue(value, out var snapshot))
             return null;
 
         // One object can be the value of multiple properties, but its snapshot applies only to the property for which it was taken.
