@@ -151,6 +151,19 @@ public sealed class RejectionTests
     }
 
     [Theory]
+    [InlineData("unavailable", "Locking is unavailable")]
+    [InlineData("lost", "The lock was lost")]
+    public async Task Title_distinguishes_a_lost_lease_from_an_outage(string kind, string title)
+    {
+        await using var app = await TestApp.StartAsync(routes => routes.MapPost("/", string () => throw CreateException(kind)).RequireLock("order"));
+
+        using var response = await app.Http.PostAsync("", content: null);
+
+        var problem = await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
+        problem.GetProperty("title").GetString().ShouldBe(title);
+    }
+
+    [Theory]
     [InlineData("conflict", HttpStatusCode.Conflict)]
     [InlineData("unavailable", HttpStatusCode.ServiceUnavailable)]
     [InlineData("lost", HttpStatusCode.ServiceUnavailable)]
