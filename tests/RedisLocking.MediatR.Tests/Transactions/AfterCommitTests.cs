@@ -54,7 +54,9 @@ public sealed class AfterCommitTests : IAsyncDisposable
             new Fence("a", () => Task.WhenAll(AfterCommit.RunAsync(_app.CreateStep("mail")), AfterCommit.RunAsync(_app.CreateStep("event")))));
 
         _app.GetDatabase().Steps.ShouldBe("begin, guard a, commit, mail, event");
-        logs.ShouldContain(line => line.StartsWith("RedisLocking.AfterCommit Error 108") && line.EndsWith("(IOException)"));
+        var error = logs.Single(line => line.StartsWith("RedisLocking.AfterCommit Error 108", StringComparison.Ordinal));
+        error.ShouldContain($"{nameof(Fence)} has failed");
+        error.ShouldEndWith("(IOException)");
     }
 
     [Fact]

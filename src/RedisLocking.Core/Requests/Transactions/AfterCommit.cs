@@ -24,7 +24,9 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
 
         if (transaction is null)
             return work();
-        return transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work));
+
+        var requestName = RunningRequest.Innermost?.Name;
+        return transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work, requestName));
     }
 
     private static bool IsInApplicationManagedTransaction(OpenTransaction? fencedTransaction)
@@ -49,7 +51,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     }
 
     // The request has already committed, so a failure of the callback must not be reported to its caller.
-    private async Task RunOrLogAsync(Func<Task> work)
+    private async Task RunOrLogAsync(Func<Task> work, string? requestName)
     {
         try
         {
@@ -57,7 +59,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         }
         catch (Exception failure)
         {
-            _logger?.WorkAfterCommitFailed(failure);
+            _logger?.WorkAfterCommitFailed(requestName, failure);
         }
     }
 }

@@ -11,8 +11,8 @@ internal static partial class TransactionLog
         EventName = "LockEndsBeforeCommit")]
     public static partial void LockReleasedBeforeCommit(ILogger logger, string request, string transaction);
 
-    [LoggerMessage(108, LogLevel.Error, "A callback that ran after the commit has failed. The request is committed, and the callback is not retried")]
-    public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
+    [LoggerMessage(108, LogLevel.Error, "A callback that ran after the commit of {Request} has failed. The request is committed, and the callback is not retried")]
+    public static partial void WorkAfterCommitFailed(this ILogger logger, string? request, Exception failure);
 
     [LoggerMessage(120, LogLevel.Warning,
         "{Request} failed to acquire its lock while {Transaction} still held the lock of a previous request. Unless the lock was merely busy, two "
