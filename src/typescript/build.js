@@ -16,5 +16,5 @@ if (!existsSync(compiler)) {
 
 rmSync("dist", { recursive: true, force: true });
 run(compiler, "--noCheck");
-run(compiler, "--noCheck", "--module", "commonjs", "--moduleResolution", "node10", "--verbatimModuleSyntax", "false", "--outDir", "dist/commonjs");
+run(compiler, "--noCheck", "--module", "commonjs", "--moduleResolution", "bundler", "--verbatimModuleSyntax", "false", "--outDir", "dist/commonjs");
 writeFileSync("dist/commonjs/package.json", '{ "type": "commonjs" }\n');
