@@ -19,7 +19,7 @@ if [ "${1:-}" = --check ]; then
 fi
 
 if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
-  echo "The tests of generated clients need node (20 or later) and npm. To install them, run: tests/run.sh install Server.Tests" >&2
+  echo "The tests of generated clients need node (26 or later) and npm. To install them, run: tests/run.sh install Server.Tests" >&2
   exit 1
 fi
 
