@@ -39,13 +39,10 @@ export class Endpoint {
     if (idempotencyKey) headers.set("Idempotency-Key", idempotencyKey);
     if (body) headers.set("Content-Type", "application/json");
 
-    // AbortSignal.any would keep memory for as long as the caller's signal lives, in Node.js 20.
-    const request = new AbortController();
-    const hangUp = (): void => {
-      request.abort();
-    };
-    const timer = setTimeout(hangUp, timeoutMs);
-    signal?.addEventListener("abort", hangUp);
+    const timeout = new AbortController();
+    const timer = setTimeout(() => {
+      timeout.abort();
+    }, timeoutMs);
     try {
       const sent = new Stopwatch();
       const response = await fetch(this.url + path, {
@@ -53,16 +50,15 @@ export class Endpoint {
         headers,
         body: body ? JSON.stringify(body) : null,
         redirect: "manual",
-        signal: request.signal,
+        signal: signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal,
       });
       return new Answer(response, await response.text(), sent);
     } catch (error) {
       signal?.throwIfAborted();
-      const how = request.signal.aborted ? `within ${Math.round(timeoutMs)} ms` : `(${codeOf(error)})`;
+      const how = timeout.signal.aborted ? `within ${Math.round(timeoutMs)} ms` : `(${codeOf(error)})`;
       throw new TransientError(`${this.url} did not respond ${how}`);
     } finally {
       clearTimeout(timer);
-      signal?.removeEventListener("abort", hangUp);
     }
   }
 }
