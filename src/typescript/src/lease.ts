@@ -20,7 +20,7 @@ export interface Lease {
 }
 
 declare global {
-  // Node.js 20 has the symbol. With this, a project needs no newer `lib` for it.
+  // Only `esnext.disposable` declares the symbol. This declaration lets a project that doesn't load that `lib` use the package's types.
   interface SymbolConstructor {
     readonly asyncDispose: unique symbol;
   }

@@ -1,4 +1,4 @@
-/** The calls that follow one signal. They share a listener, because Node.js warns of more than ten. */
+/** The calls that follow one signal. They share a listener, because adding a listener takes time proportional to the number of listeners. */
 class Followers extends Set<AbortController> {
   handleEvent(event: Event): void {
     for (const own of this) own.abort((event.target as AbortSignal).reason);
@@ -9,7 +9,7 @@ const followersBySignal = new WeakMap<AbortSignal, Followers>();
 
 /**
  * Runs the work with a signal of its own, which aborts when the given one does.
- * AbortSignal.any would keep memory for as long as the caller's signal lives, in Node.js 20.
+ * AbortSignal.any isn't used, because it rejects the signals of other libraries.
  */
 export async function withOwnSignal<T>(signal: AbortSignal | undefined, work: (own?: AbortSignal) => Promise<T>): Promise<T> {
   if (!signal) return work();
