@@ -31,7 +31,8 @@ if [ ! -d "$tools" ]; then
   (
     cd "$made"
     npm ci --no-audit --no-fund --loglevel=error >&2
-    dotnet tool install Microsoft.OpenApi.Kiota --version "$kiota_version" --tool-path kiota >&2
+    # Kiota targets an older .NET version, whose runtime might not be installed.
+    dotnet tool install Microsoft.OpenApi.Kiota --version "$kiota_version" --allow-roll-forward --tool-path kiota >&2
   )
   # Whole or not at all: another run may be making the same folder.
   mv -T "$made" "$tools" 2>/dev/null || [ -d "$tools" ]
