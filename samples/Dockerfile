@@ -1,12 +1,12 @@
 # Builds the image of a sample. Run this command from the repository root:
 #   docker build --file samples/Dockerfile --build-arg SAMPLE=UserRegistration .
-FROM mcr.microsoft.com/dotnet/sdk:10.0-alpine AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-alpine AS build
 ARG SAMPLE
 WORKDIR /repository
 COPY . .
 RUN dotnet publish "samples/$SAMPLE" --configuration Release --output /application --property:UseAppHost=false
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-alpine
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-alpine
 ARG SAMPLE
 
 # Unicode normalization, which maps equivalent spellings of a name to the same user, requires ICU. The base image doesn't include it.

@@ -10,7 +10,7 @@
 # tests/run.sh list                  each target, its duration, and its missing programs
 # tests/run.sh install [TARGET]...   installs the missing programs. The other commands only report them
 #
-# tests/run.sh databases|efcore|servers|native|clients|alerts|kubernetes|pods|demo|sdk-only|net11|wine|lint|models|faults|simulate [OPTION]...
+# tests/run.sh databases|efcore|efcore10|servers|native|clients|alerts|kubernetes|pods|demo|sdk-only|wine|lint|models|faults|simulate [OPTION]...
 #
 # "tests/run.sh COMMAND --help" describes a command. Each is a file in tests/Support/parts. The tests start their own servers on free
 # loopback ports and don't use existing servers.
@@ -41,7 +41,7 @@ case $1 in
   changed | list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
   ci | full | only | coverage) run_and_summarize "$@" ;;
-  databases | efcore | servers | native | clients | alerts | kubernetes | pods | demo | sdk-only | net11 | wine | lint | models) run_and_summarize "$@" ;;
+  databases | efcore | efcore10 | servers | native | clients | alerts | kubernetes | pods | demo | sdk-only | wine | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is not a command." tests/run.sh ;;
 esac

@@ -46,13 +46,13 @@ jobs:
       - if: steps.select.outputs.targets != ''
         uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - if: steps.select.outputs.targets != ''
         uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - if: steps.select.outputs.targets != ''
         uses: mamba-org/setup-micromamba@v3
         with:
@@ -99,12 +99,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -113,7 +113,7 @@ jobs:
       # It runs as root, because it installs packages and some tests need root.
       - run: |
           # environments.yml runs the remaining stage, pods.
-          stages=(ci extended least outages databases efcore servers net11 native clients models alerts kubernetes wine)
+          stages=(ci extended least outages databases efcore servers native clients models alerts kubernetes wine)
           as_root=(sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT")
           # If this fails, the next command lists the missing programs and fails too.
           "${as_root[@]}" tests/run.sh install "${stages[@]}" || true

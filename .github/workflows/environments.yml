@@ -33,33 +33,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet run --project samples/DuplicateRegistrations
       - run: dotnet test
       - run: dotnet new web --output ../Payments
       - run: dotnet run --project eng/LocalFeed ../Payments
-
-  # A user's build on a machine that has only the .NET 11 SDK. The separate folder hides the SDKs of the runner.
-  net11-sdk:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-      - uses: actions/setup-dotnet@v6
-        with:
-          dotnet-version: 11.0.x
-        env:
-          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
-      - run: dotnet --version | grep '^11\.'
-      - run: dotnet run --project samples/DuplicateRegistrations
-      - run: dotnet new web --output ../Payments
-      - run: dotnet run --project eng/LocalFeed ../Payments
-      - run: dotnet tool install RedisLocking.Cli --source artifacts/packages --tool-path tools
-      - run: tools/redislock --version
 
   # The chart and docker-compose.yml on kind, with the real base images.
   pods:
@@ -96,7 +76,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: tests/run.sh servers features docker:redis:6.0
@@ -136,7 +116,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" tests/run.sh install sqlserver
@@ -162,12 +142,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

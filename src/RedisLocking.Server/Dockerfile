@@ -3,8 +3,8 @@
 #
 # The service runs as a non-root user and writes no files, so you can run it with --read-only and --cap-drop=ALL.
 # Configure it with environment variables. For the settings, see docs/service/lock-service.md.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0-alpine
-ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0-alpine
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0-alpine
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0-alpine
 
 FROM ${SDK_IMAGE} AS build
 WORKDIR /repository

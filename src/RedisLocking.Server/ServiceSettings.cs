@@ -41,7 +41,8 @@ internal static class ServiceSettings
     {
         try
         {
-            services.GetRequiredService<IStartupValidator>().Validate();
+            // All validators are synchronous, so this doesn't block.
+            services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(CancellationToken.None).GetAwaiter().GetResult();
         }
         catch (OptionsValidationException exception)
         {

@@ -10,7 +10,8 @@ internal sealed class AnalyzedProject(Compilation compilation)
 
     private readonly Lazy<Library[]> _libraries = new(() => [.. Library.FindAll(compilation)]);
 
-    private readonly Lazy<HashSet<string>> _referencedAssemblies = new(() => [.. compilation.ReferencedAssemblyNames.Select(reference => reference.Name)]);
+    private readonly Lazy<HashSet<string>> _referencedAssemblies =
+        new(() => [with(StringComparer.Ordinal), .. compilation.ReferencedAssemblyNames.Select(reference => reference.Name)]);
 
     private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derivedTypes = new(() => GroupTypesByBaseType(compilation.Assembly));
 

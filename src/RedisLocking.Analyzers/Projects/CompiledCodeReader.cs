@@ -20,7 +20,7 @@ internal static class CompiledCodeReader
 
         // The name of a generic type ends with a backtick and its number of type parameters.
         var types = metadata.TypeReferences.Select(type => metadata.GetString(metadata.GetTypeReference(type).Name).Split('`')[0]);
-        HashSet<string> usedNames = [.. members, .. types];
+        HashSet<string> usedNames = [with(StringComparer.Ordinal), .. members, .. types];
         return new LibraryCode([.. dependencies], usedNames.Contains, MediatRMethods: [], LockedEndpointMethods: []);
     }
 

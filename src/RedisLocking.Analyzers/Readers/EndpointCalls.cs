@@ -12,7 +12,7 @@ namespace RedisLocking.Analyzers.Readers;
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
     private readonly Lazy<HashSet<string?>> _attributedFunctionNames = new(() =>
-        [.. project.Names.Find(AttributeKinds.Names).Select(GetAttributedFunctionName)]);
+        [with(StringComparer.Ordinal), .. project.Names.Find(AttributeKinds.Names).Select(GetAttributedFunctionName)]);
 
     /// <summary>Determines whether any function with this name has <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>.</summary>
     public bool MightHaveLockAttribute(string name) => _attributedFunctionNames.Value.Contains(name);

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RedisLocking.Cli.Backends;
 
 namespace RedisLocking.Cli.Service;

@@ -6,9 +6,9 @@ internal sealed class RepeatedEvent
     /// <summary>The maximum number of causes in an interval. It limits the log and the memory if every failure has a different message.</summary>
     public const int MaxCauses = 8;
 
-    private readonly HashSet<string> _subjects = [];
-    private HashSet<string> _causes = [];
-    private HashSet<string> _previousCauses = [];
+    private readonly HashSet<string> _subjects = [with(StringComparer.Ordinal)];
+    private HashSet<string> _causes = [with(StringComparer.Ordinal)];
+    private HashSet<string> _previousCauses = [with(StringComparer.Ordinal)];
 
     /// <summary>Gets the number of entries in all intervals.</summary>
     public long TotalCount { get; private set; }
@@ -35,7 +35,7 @@ internal sealed class RepeatedEvent
     public void StartInterval()
     {
         _previousCauses = _causes;
-        _causes = [];
+        _causes = [with(StringComparer.Ordinal)];
         _subjects.Clear();
         SuppressedCount = 0;
     }

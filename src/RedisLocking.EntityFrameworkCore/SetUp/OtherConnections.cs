@@ -74,11 +74,11 @@ internal static class OtherConnections
             var projectNames = file.RootElement.GetProperty("libraries").EnumerateObject()
                 .Where(library => library.Value.GetProperty("type").ValueEquals("project"))
                 .Select(library => library.Name.Split('/')[0]);
-            return [.. projectNames];
+            return [with(StringComparer.Ordinal), .. projectNames];
         }
         catch (Exception failure) when (failure is IOException or ArgumentException or UnauthorizedAccessException or JsonException or KeyNotFoundException)
         {
-            return []; // This check must not prevent startup.
+            return [with(StringComparer.Ordinal)]; // This check must not prevent startup.
         }
     }
 }

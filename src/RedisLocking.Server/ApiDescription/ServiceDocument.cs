@@ -21,6 +21,8 @@ internal static class ServiceDocument
 
     public static void Describe(OpenApiOptions options)
     {
+        // Not all client generators can read version 3.2, which is the default.
+        options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
         options.CreateSchemaReferenceId = type => SchemaDetails.IsInlined(type.Type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
         options.AddSchemaTransformer(SchemaDetails.Add);
         options.AddOperationTransformer(OperationDetails.Add);
@@ -83,7 +85,7 @@ internal static class ServiceDocument
     private static void AddProbe(OpenApiDocument document, string path, string operationId, string summary, string successText, string? failureText)
     {
         var mediaType = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
-        var content = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = mediaType };
+        var content = new Dictionary<string, IOpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = mediaType };
         var responses = new OpenApiResponses { ["200"] = new OpenApiResponse { Description = successText, Content = content } };
         if (failureText is not null)
             responses["503"] = new OpenApiResponse { Description = failureText };

@@ -12,7 +12,7 @@ internal sealed class KnownLeaseIndex(LockMetrics metrics)
     private readonly Dictionary<string, List<KnownLease>> _byName = new(StringComparer.Ordinal);
 
     // For each lock type, the amount that AdjustMetric last added to the metric for leases that aren't in this index.
-    private Dictionary<string, int> _adjustmentsByKind = [];
+    private Dictionary<string, int> _adjustmentsByKind = [with(StringComparer.Ordinal)];
 
     public int Count => _byId.Count;
 

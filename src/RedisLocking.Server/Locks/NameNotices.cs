@@ -20,7 +20,7 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     private const int MaxTrackedNameLength = 200;
 
     private readonly Lock _gate = new();
-    private Dictionary<string, Spellings> _previous = [];
+    private Dictionary<string, Spellings> _previous = [with(StringComparer.Ordinal)];
     private Dictionary<string, Spellings> _current = new(StringComparer.Ordinal);
 
     public void AddNotices(HttpContext context, LockName name)

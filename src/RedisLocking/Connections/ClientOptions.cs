@@ -19,7 +19,7 @@ internal static class ClientOptions
     private const int ClientTimeoutMilliseconds = 90_000;
 
     // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
-    private static readonly CommandMap WithoutPubSub = CommandMap.Create(["SUBSCRIBE"], available: false);
+    private static readonly CommandMap WithoutPubSub = CommandMap.Create([with(StringComparer.Ordinal), "SUBSCRIBE"], available: false);
 
     public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.ParseOptions(connectionString));
 

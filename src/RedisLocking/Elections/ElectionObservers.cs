@@ -10,7 +10,7 @@ namespace RedisLocking.Elections;
 internal sealed class ElectionObservers
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, LeaderReader> _readers = [];
+    private readonly Dictionary<string, LeaderReader> _readers = [with(StringComparer.Ordinal)];
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;

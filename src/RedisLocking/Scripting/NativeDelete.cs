@@ -31,7 +31,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
     // The commands to which a probe has received a reply, or is assumed to (EVAL), and the command that the probe sent last. Together, they show
     // whether an unsupported command might have caused a broken connection.
-    private readonly HashSet<string> _commandsWithReply = ["EVAL"];
+    private readonly HashSet<string> _commandsWithReply = [with(StringComparer.Ordinal), "EVAL"];
     private string _lastCommand = "";
 
     /// <summary>Gets a value indicating whether the server has the command and the Redis user is allowed to send it.</summary>

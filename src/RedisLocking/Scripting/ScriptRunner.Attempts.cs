@@ -201,6 +201,6 @@ internal sealed partial class ScriptRunner
     {
         var remaining = GetRemaining(deadline);
         var delay = remaining < BrokenCallPause ? remaining : BrokenCallPause;
-        await Task.WhenAny(Task.Delay(delay, clock.Provider), change).ConfigureAwait(false);
+        await change.WaitAsync(delay, clock.Provider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

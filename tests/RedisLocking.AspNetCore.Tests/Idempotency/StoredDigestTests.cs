@@ -14,9 +14,6 @@ public sealed class StoredDigestTests
     [InlineData("raw", "3956f711742c56806d78c32ea07a93f886c07b5bdb810f21147aac131dca3d87")]
     [InlineData("json", "80e1fb58808fbea0dc7c824fc5202f944ae99c7b6cfed9dec947f95203ab0276")]
     [InlineData("form", "8eff9c63d73326cec05556a011e1ce3ccb95b8011331053aadbcdd83a0484f50")]
-#if NET10_0 // The multipart reader of .NET 11 splits one of the damaged bodies differently.
-    [InlineData("multipart", "d7b6da45805421cf564b1bc7db9c278597a74b833eacacc6493ac9b371297f94")]
-#endif
     public async Task Request_digests_match_the_previous_release(string kind, string expected)
     {
         (await HashDigestsAsync(GeneratedBodies.Create(kind), isContentFirst: false)).ShouldBe(expected);
@@ -25,8 +22,9 @@ public sealed class StoredDigestTests
         (await HashDigestsAsync(GeneratedBodies.Create(kind), isContentFirst: true)).ShouldBe(expected);
     }
 
+    // The digest of a damaged body depends on how the runtime's multipart reader splits it.
     [Fact]
-    public async Task Digests_of_undamaged_multipart_bodies_match_the_previous_release_on_every_runtime()
+    public async Task Digests_of_undamaged_multipart_bodies_match_the_previous_release()
     {
         var undamagedBodies = GeneratedBodies.Create("multipart").Where((_, index) => index % 2 == 0);
 

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace RedisLocking.Benchmarks.Outages;
 
 /// <summary>Sends requests to an <see cref="AppProcess"/>. Each instance has a separate connection pool.</summary>

@@ -19,9 +19,11 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
                 // Commits wait for the disk as they do in production, because the fence adds a commit.
                 var postgres = await PostgresServer.StartDurableAsync();
                 return new PostgreSql(postgres) { Network = LatencyProxy.Start(postgres.Port, latency) };
+#if EFCORE10
             case DatabaseKind.MariaDb:
                 var mariaDb = await MySqlServer.StartAsync();
                 return new MariaDb(mariaDb) { Network = LatencyProxy.Start(mariaDb.Port, latency) };
+#endif
             default:
                 return new Sqlite();
         }
@@ -46,6 +48,7 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
         protected override ValueTask DeleteAsync() => server.DisposeAsync();
     }
 
+#if EFCORE10
     private sealed class MariaDb(MySqlServer server) : RegistrationDatabase
     {
         private readonly ServerVersion _version = ServerVersion.AutoDetect(server.ConnectionString);
@@ -55,6 +58,7 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
 
         protected override ValueTask DeleteAsync() => server.DisposeAsync();
     }
+#endif
 
     private sealed class Sqlite : RegistrationDatabase
     {

@@ -35,7 +35,9 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
             new("transaction behavior", RegistrationWork.TransactionBehavior),
             new("three rows", RegistrationWork.ThreeRows),
             new("read only", RegistrationWork.ReadOnly),
+#if EFCORE10
             new("MariaDB", RegistrationWork.Endpoint, DatabaseKind.MariaDb),
+#endif
             new("SQLite", RegistrationWork.Endpoint, DatabaseKind.Sqlite),
         ]);
 

@@ -17,10 +17,8 @@ public sealed class AddFenceTests
     private static Dictionary<string, Action<DbContextOptionsBuilder>> Options { get; } = new()
     {
         ["SQLite"] = options => options.UseSqlite(),
-#if NET10_0 // Version 10 of the PostgreSQL provider can't run on EF Core 11.
         ["PostgreSQL"] = options => options.UseNpgsql(),
         ["PostgreSQL with snake case"] = options => options.UseNpgsql().UseSnakeCaseNamingConvention(),
-#endif
         ["SQL Server"] = options => options.UseSqlServer(),
     };
 

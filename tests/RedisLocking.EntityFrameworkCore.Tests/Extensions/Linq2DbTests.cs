@@ -1,5 +1,3 @@
-// The bridge uses the internals of EF Core 10, and has no version for EF Core 11.
-#if NET10_0
 using LinqToDB;
 using LinqToDB.EntityFrameworkCore;
 
@@ -121,4 +119,3 @@ public sealed class SqliteLinq2DbTests(Databases databases) : Linq2DbTests(datab
 
 [Tier.System]
 public sealed class PostgreSqlLinq2DbTests(Databases databases) : Linq2DbTests(databases, Provider.PostgreSql);
-#endif

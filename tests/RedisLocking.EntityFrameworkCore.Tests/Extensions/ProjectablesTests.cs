@@ -1,5 +1,5 @@
 // Projectables derives from the internal query compiler of EF Core 10, and has no version for EF Core 11.
-#if NET10_0
+#if EFCORE10
 using EntityFrameworkCore.Projectables;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Extensions;

@@ -222,7 +222,6 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         openCount.ShouldBe(expectedOpenCount);
     }
 
-#if NET10_0 // Version 10 of the PostgreSQL provider can't run on EF Core 11.
     [Theory]
     [InlineData("shop", 1)]
     [InlineData("reports", 0)]
@@ -239,7 +238,6 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
         Log.CountEvent(LogEventIds.UnfencedContext).ShouldBe(expectedWarnings);
     }
-#endif
 
     [Fact]
     public async Task Fenced_handler_with_a_transient_context_is_reported_and_each_save_is_fenced()

@@ -21,9 +21,13 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         _ = Provider switch
         {
             Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => ConfigureRetries(npgsql.ExecutionStrategy)),
+#if EFCORE10
             Provider.MySqlConnector => options.UseMySql(
                 ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => ConfigureRetries(mySql.ExecutionStrategy)),
             Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => ConfigureRetries(mySql.ExecutionStrategy)),
+#else
+            Provider.MySqlConnector or Provider.MySqlData => throw new NotSupportedException("MySQL needs EF Core 10. Run 'tests/run.sh efcore10'."),
+#endif
             Provider.SqlServer => options.UseSqlServer(ConnectionString, sqlServer => ConfigureRetries(sqlServer.ExecutionStrategy)),
             _ => options.UseSqlite(ConnectionString, sqlite => ConfigureRetries(sqlite.ExecutionStrategy)),
         };

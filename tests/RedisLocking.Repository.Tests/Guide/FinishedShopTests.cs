@@ -94,7 +94,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutputType>Exe</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>
@@ -102,7 +102,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
                 <Using Include="Xunit" />
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
                 <ProjectReference Include="../Shop/Shop.csproj" />
-                <PackageReference Include="xunit.v3" Version="{QuickStart.GetPinnedVersion("xunit.v3")}" />
+                <PackageReference Include="xunit.v3.mtp-off" Version="{QuickStart.GetPinnedVersion("xunit.v3.mtp-off")}" />
                 <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="{QuickStart.GetPinnedVersion("Microsoft.AspNetCore.Mvc.Testing")}" />
               </ItemGroup>
             </Project>

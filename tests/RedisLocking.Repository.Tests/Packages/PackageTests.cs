@@ -48,8 +48,8 @@ public sealed class PackageTests(PackedClone clone)
     {
         var project = GetProject(package);
         await using var archive = clone.Open(package);
-        GetFiles(archive).ShouldContain($"lib/net10.0/{package}.dll");
-        GetFiles(archive).ShouldContain($"lib/net10.0/{package}.xml");
+        GetFiles(archive).ShouldContain($"lib/net11.0/{package}.dll");
+        GetFiles(archive).ShouldContain($"lib/net11.0/{package}.xml");
         clone.Packages.GetFiles($"{package}.{PackedClone.Version}.snupkg").ShouldHaveSingleItem();
 
         var nuspec = await Nuspec.ReadAsync(archive);
@@ -86,7 +86,7 @@ public sealed class PackageTests(PackedClone clone)
 
         (await Nuspec.ReadAsync(archive)).Dependencies
             .Where(dependency => dependency.Key.StartsWith("Microsoft.", StringComparison.Ordinal))
-            .ShouldAllBe(dependency => dependency.Value == (dependency.Key == "Microsoft.EntityFrameworkCore.Relational" ? "10.0.4" : "10.0.0"));
+            .ShouldAllBe(dependency => dependency.Value == (dependency.Key == "Microsoft.EntityFrameworkCore.Relational" ? "10.0.4" : "11.0.0"));
     }
 
     [Theory]
@@ -97,13 +97,13 @@ public sealed class PackageTests(PackedClone clone)
         await using var archive = clone.Open(package);
         var files = GetFiles(archive);
 
-        files.ShouldContain("tools/net10.0/any/DotnetToolSettings.xml");
-        files.ShouldContain("tools/net10.0/any/THIRD-PARTY-NOTICES.txt");
+        files.ShouldContain("tools/net11.0/any/DotnetToolSettings.xml");
+        files.ShouldContain("tools/net11.0/any/THIRD-PARTY-NOTICES.txt");
         foreach (var assembly in project.GetReferencedProjects().Concat(project.GetReferencedPackages()).Append(project.Assembly))
-            files.ShouldContain($"tools/net10.0/any/{assembly}.dll");
+            files.ShouldContain($"tools/net11.0/any/{assembly}.dll");
         files.ShouldNotContain(file => file.EndsWith(".pdb", StringComparison.Ordinal));
         files.Where(file => file.StartsWith("tools/", StringComparison.Ordinal) && file.EndsWith(".xml", StringComparison.Ordinal))
-            .ShouldBe(["tools/net10.0/any/DotnetToolSettings.xml"]);
+            .ShouldBe(["tools/net11.0/any/DotnetToolSettings.xml"]);
         (await Nuspec.ReadAsync(archive)).Dependencies.ShouldBeEmpty();
     }
 

@@ -15,7 +15,7 @@ public sealed class ProjectLayoutTests(PackedClone clone)
             $"""
             <Project>
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <UseArtifactsOutput>{(usesArtifactsOutput ? "true" : "false")}</UseArtifactsOutput>
                 <RestoreSources>{clone.Packages.FullName}</RestoreSources>

@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using Microsoft.EntityFrameworkCore;
 using RedisLocking.Repository.Tests.Docs;
 using RedisLocking.Repository.Tests.Projects;
 
@@ -16,6 +17,8 @@ internal static class QuickStart
 
     public static string LatestClientVersion { get; } = ProjectFile.Read("Directory.Packages.props").GetProperty("StackExchangeRedisVersion")!;
 
+    public static string EntityFrameworkVersion { get; } = typeof(DbContext).Assembly.GetName().Version!.ToString(fieldCount: 3);
+
     /// <summary>Gets the README's complete <c>Program.cs</c>.</summary>
     public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
@@ -26,7 +29,7 @@ internal static class QuickStart
             .Select(text => text.Split("\n```")[0])
             .First(block => block.Contains(FeedCommand, StringComparison.Ordinal))
             .Replace($"--version {CurrentVersion}", $"--version {PackedClone.Version}", StringComparison.Ordinal)
-            .Replace("'10.*'", $"'{GetPinnedVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
+            .Replace("'11.*'", $"'{EntityFrameworkVersion}-*'", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns the page's commands that add packages, for the project in the current folder.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Packages;

@@ -51,7 +51,7 @@ public sealed partial class ThirdPartyNoticesTests
     private static string GetOutputFolder(string program)
     {
         var configuration = TestAssembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-        return RepositoryFiles.FullPath($"src/{program}/bin/{configuration}/net10.0");
+        return RepositoryFiles.FullPath($"src/{program}/bin/{configuration}/net11.0");
     }
 
     // Before you add a license, check that it permits bundling and that the notices contain its terms.

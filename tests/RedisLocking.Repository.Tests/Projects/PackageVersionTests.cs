@@ -6,9 +6,10 @@ namespace RedisLocking.Repository.Tests.Projects;
 [Tier.Unit]
 public sealed partial class PackageVersionTests
 {
-    private static readonly Dictionary<string, string> Pins = ProjectFile.Read("Directory.Packages.props")
+    // A package has a second version if the build for EF Core 10 updates it.
+    private static readonly ILookup<string, string> Pins = ProjectFile.Read("Directory.Packages.props")
         .GetItems("PackageVersion")
-        .ToDictionary(row => (string)row.Attribute("Include")!, row => (string)row.Attribute("Version")!);
+        .ToLookup(row => (string)(row.Attribute("Include") ?? row.Attribute("Update"))!, row => (string)row.Attribute("Version")!);
 
     public static TheoryData<string> Projects =>
         [.. RepositoryFiles.Find(".", "*.csproj"), "Directory.Build.props", "Directory.Build.targets"];
@@ -22,13 +23,14 @@ public sealed partial class PackageVersionTests
         project.GetItems("PackageReference")
             .SelectMany(reference => reference.Attributes().Select(attribute => attribute.Name).Concat(reference.Elements().Select(child => child.Name)))
             .ShouldNotContain(name => name.LocalName.StartsWith("Version", StringComparison.Ordinal));
-        project.GetReferencedPackages().Except(Pins.Keys).ShouldBeEmpty();
+        project.GetReferencedPackages().ShouldAllBe(package => Pins.Contains(package));
     }
 
     [Fact]
     public void Every_package_is_pinned_to_an_exact_version() =>
-        Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(EntityFrameworkVersion)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
-            .ShouldAllBe(pin => ExactVersion().IsMatch(pin.Value));
+        Pins.SelectMany(versions => versions)
+            .Where(version => version is not ("$(ClientOfThisProject)" or "$(EntityFrameworkVersion)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
+            .ShouldAllBe(version => ExactVersion().IsMatch(version));
 
     [Theory]
     [InlineData("LeastStackExchangeRedisVersion")]

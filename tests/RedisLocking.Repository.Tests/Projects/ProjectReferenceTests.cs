@@ -56,11 +56,11 @@ public sealed class ProjectReferenceTests
 
     // Any additional dependency would also be added to every adapter.
     [Fact]
-    public void Core_depends_only_on_the_hosting_abstractions_package()
+    public void Core_depends_on_no_package()
     {
         var core = ProjectFile.Read("src/RedisLocking.Core/RedisLocking.Core.csproj");
 
-        core.GetReferencedPackages().ShouldBe(["Microsoft.Extensions.Hosting.Abstractions"]);
+        core.GetReferencedPackages().ShouldBeEmpty();
         core.GetItems("FrameworkReference").ShouldBeEmpty();
     }
 }

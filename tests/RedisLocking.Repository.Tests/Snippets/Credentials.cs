@@ -67,5 +67,5 @@ internal static class Credentials
 
     // The signature of the method in Microsoft.Azure.StackExchangeRedis, which isn't a dependency of this repository.
     private static Task<ConfigurationOptions> ConfigureForAzureWithTokenCredentialAsync(this ConfigurationOptions options, TokenCredential credential) =>
-        throw new NotSupportedException($"{options} and {credential} are only compiled.");
+        throw new NotSupportedException($"{options.EndPoints} and {credential} are only compiled.");
 }

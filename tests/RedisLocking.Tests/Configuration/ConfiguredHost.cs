@@ -37,7 +37,7 @@ internal sealed class ConfiguredHost : IAsyncDisposable
     public ILockProvider GetProvider() => Services.GetRequiredService<ILockProvider>();
 
     /// <summary>Validates the options as the host does at startup, without connecting.</summary>
-    public void Validate() => Services.GetRequiredService<IStartupValidator>().Validate();
+    public void Validate() => Services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(CancellationToken.None).GetAwaiter().GetResult();
 
     public void Reload(params string[] settings)
     {

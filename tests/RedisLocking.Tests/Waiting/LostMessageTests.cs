@@ -173,7 +173,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             while (!drained.IsCompleted)
             {
                 await adminConnection.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
-                await Task.WhenAny(drained, Task.Delay(20));
+                await drained.CompletesWithinAsync(TimeSpan.FromMilliseconds(20));
             }
 
             await drained;

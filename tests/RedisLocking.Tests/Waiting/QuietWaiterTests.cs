@@ -340,7 +340,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         for (var round = 0; round < 3 && !waiting.IsCompleted; round++)
         {
             _time.Advance(time);
-            await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromSeconds(3)));
+            await waiting.CompletesWithinAsync(TimeSpan.FromSeconds(3));
         }
 
         return await waiting.WithTestTimeout();

@@ -21,6 +21,13 @@ public static class TestTimeouts
     /// <inheritdoc cref="WithTestTimeout(Task)"/>
     public static Task<T> WithTestTimeout<T>(this ValueTask<T> task) => task.AsTask().WaitAsync(EventTimeout);
 
+    /// <summary>Waits up to the specified time, and returns whether the task has completed. It doesn't throw the task's exception.</summary>
+    public static async Task<bool> CompletesWithinAsync(this Task task, TimeSpan timeout)
+    {
+        await task.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return task.IsCompleted;
+    }
+
     /// <summary>Waits until the cancellation token is canceled, and throws <see cref="TimeoutException"/> after one minute.</summary>
     public static async Task WaitForCancellationAsync(this CancellationToken token)
     {

@@ -13,4 +13,4 @@ esac
 
 require alerts
 [ $# -gt 0 ] || build_projects Chart.Tests
-PATH=$(conda_bin prometheus):$PATH run_tests alerts Chart.Tests net10.0 -trait Category=Alerts
+PATH=$(conda_bin prometheus):$PATH run_tests alerts Chart.Tests net11.0 -trait Category=Alerts

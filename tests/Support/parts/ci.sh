@@ -8,7 +8,8 @@
 #   Tier=Redis                   the dotnet-test target, which calls "dotnet test" on the Release build with Redis, and the "sdk-only" command
 #   Tier=System, Tier=Campaign   a target for each project that has such tests, without those that are [Extended]
 #
-# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the examples of the clients, the demo and the linters.
+# It also runs the contracts, connections and failovers on the oldest supported StackExchange.Redis, the EF Core tests on EF Core 10, the examples of
+# the clients, the demo and the linters.
 # "tests/run.sh full" adds the remaining suites, including the [Extended] tests and the categories Databases, Alerts and Kubernetes.
 
 export REDIS_TEST_SOURCE=redis-server
@@ -32,8 +33,10 @@ measure lint run_command lint
 measure "kubernetes scripts" run_command kubernetes scripts
 run_command suite ci
 
-# The short commands come last, because they use the build of the suite.
+# These commands come last, because they use the build of the suite.
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
+
+measure efcore10 run_command efcore10
 
 measure demo run_command demo
 # The demo has started the default compiler server.

@@ -25,7 +25,7 @@ require efcore
 
 # The solution doesn't build this project.
 if $builds; then build_projects EfCoreSuites; fi
-program=$(project_folder EfCoreSuites)/bin/Release/net10.0/RedisLocking.EfCoreSuites.dll
+program=$(project_folder EfCoreSuites)/bin/Release/net11.0/RedisLocking.EfCoreSuites.dll
 
 # Each case rewrites its database, so the files are in memory if possible.
 temporary_folder=${TMPDIR:-/tmp}

@@ -38,4 +38,4 @@ if $builds; then
   echo "StackExchange.Redis $client"
   dotnet build tests/System/RedisLocking.FaultTests --configuration Release --nologo --verbosity quiet -p:StackExchangeRedisVersion="$client"
 fi
-exec dotnet tests/System/RedisLocking.FaultTests/bin/Release/net10.0/RedisLocking.FaultTests.dll "${arguments[@]}"
+exec dotnet tests/System/RedisLocking.FaultTests/bin/Release/net11.0/RedisLocking.FaultTests.dll "${arguments[@]}"

@@ -10,7 +10,6 @@
 #       databases   the fences on MongoDB and MySQL. CI runs them on PostgreSQL and MariaDB
 #       efcore      EF Core's specification tests with the fence, and generated programs on their models
 #       servers     each feature on Redis 6.2, and on the newest Redis and Valkey
-#       net11       the framework integrations on .NET 11
 #       native      the tool as a native executable
 #       clients     all tests of the Python and TypeScript clients. CI runs their linters and examples
 #       models      the models of the protocols

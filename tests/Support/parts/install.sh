@@ -9,7 +9,7 @@
 
 debian_packages() {
   case $1 in
-    redis-server | postgresql | pgbouncer | npm | curl | busybox | openssl | python3 | shellcheck | git | jq | spin) echo "$1" ;;
+    redis-server | postgresql | pgbouncer | curl | busybox | openssl | python3 | shellcheck | git | jq | spin) echo "$1" ;;
     containerd | runc | iptables | conntrack) echo "$1" ;;
     wine64) echo wine64 wine ;;
     bwrap) echo bubblewrap ;;
@@ -17,7 +17,6 @@ debian_packages() {
     cni-plugins) echo containernetworking-plugins ;;
     ip) echo iproute2 ;;
     system-python) echo python3 ;;
-    node) echo nodejs ;;
     luacheck) echo lua-check ;;
     script) echo bsdutils ;;
     gcc | c-compiler) echo gcc libc6-dev ;;
@@ -106,6 +105,7 @@ done
 
 read -ra missing < <(missing_for "$@")
 [ ${#missing[@]} -gt 0 ] || { echo "All required programs are installed." && exit 0; }
+if is_among node "${missing[@]}" || is_among npm "${missing[@]}"; then advice+=("Install Node.js 26 or later, with npm."); fi
 if is_among dotnet "${missing[@]}"; then advice+=("Install the .NET SDK that global.json specifies."); fi
 printf '%s\n' "Still missing: ${missing[*]}" "${advice[@]}" >&2
 exit 1

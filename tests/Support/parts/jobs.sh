@@ -42,6 +42,13 @@ build_targets() {
   build_solution "$results/targets.slnf"
 }
 
+# Builds the projects that use EF Core's MySQL providers into their folders bin/Release/efcore10.
+build_for_efcore10() {
+  local project
+  for project in "${efcore10_projects[@]:?}"; do get_project_file "$project"; done | print_solution_filter >"${results:?}/efcore10.slnf"
+  build_solution "$results/efcore10.slnf" -p:UseEFCore10=true
+}
+
 prepare_test_environment() {
   tune_for_short_programs
   # The threshold is hexadecimal.
@@ -86,7 +93,7 @@ run_project() {
   mapfile -t arguments < <(filter_of "$suite" "$target"; classes_at_once "$project")
   case $target in
     *:least) run_tests "$target" "$project" least-client "${arguments[@]}" ;;
-    *) run_tests "$target" "$project" net10.0 "${arguments[@]}" ;;
+    *) run_tests "$target" "$project" net11.0 "${arguments[@]}" ;;
   esac
 }
 

@@ -36,7 +36,7 @@ check_cluster() {
 
 check_processes() {
   if $builds; then build_projects Chart.Tests; fi
-  run_tests replication Chart.Tests net10.0 -trait Category=Kubernetes -maxThreads 5
+  run_tests replication Chart.Tests net11.0 -trait Category=Kubernetes -maxThreads 5
 }
 
 parts=() builds=true only=''

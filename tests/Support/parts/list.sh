@@ -12,7 +12,7 @@ describe() {
     full) echo '2 h|ci, and the suites that a change rarely affects; "tests/run.sh full --help" lists them' ;;
     demo) echo '2 min|the demo as a user runs it, including its first Debug build' ;;
     sdk-only) echo '5 min|the demo and "dotnet test" in a sandbox that has only the SDK' ;;
-    net11) echo '4 min|the demo, the tool, ASP.NET Core, MediatR and EF Core on .NET 11' ;;
+    efcore10) echo '10 min|the EF Core package on EF Core 10, which MySQL and MariaDB need' ;;
     wine) echo '20 min|the demo, the tool, and the quick tests of all five parts on the Windows runtime' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     efcore) echo "5 min|EF Core's specification tests with the fence, and generated programs on their models" ;;
@@ -67,7 +67,7 @@ print_target() {
 [ $# -eq 0 ] || usage "'$1' is not an option."
 
 echo "Commands, with their duration on two cores after the build:"
-for target in system campaign ci full demo sdk-only net11 wine databases efcore servers native clients alerts kubernetes pods lint models \
+for target in system campaign ci full demo sdk-only wine databases efcore efcore10 servers native clients alerts kubernetes pods lint models \
   coverage faults simulate; do
   print_target $target
 done

@@ -23,4 +23,4 @@ require native
 if $builds; then build_projects Cli.Tests; fi
 measure "the build of the native executable" run_with_time_limit 0 eng/build-redislock.sh || stop "The build of the native executable failed."
 check_program "native license notices" artifacts/redislock-build/published grep '^Microsoft.NETCore.App.Runtime' THIRD-PARTY-NOTICES.txt
-REDISLOCK_UNDER_TEST=$PWD/artifacts/redislock/redislock run_tests "native executable" Cli.Tests net10.0 "${classes[@]}"
+REDISLOCK_UNDER_TEST=$PWD/artifacts/redislock/redislock run_tests "native executable" Cli.Tests net11.0 "${classes[@]}"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Which programs each target needs, and which of them are missing.
 
-full_stages=(ci extended least outages databases efcore servers net11 native clients models alerts kubernetes pods wine)
+full_stages=(ci extended least outages databases efcore servers native clients models alerts kubernetes pods wine)
 
 # conda-forge has no Redis 6.0, so environments.yml tests that version with its image.
 other_servers=(conda:redis=6.2 conda:redis=8 conda:valkey=9)
@@ -13,7 +13,7 @@ stand_ins='busybox curl redis-server postgresql nginx system-python'
 needs_of() {
   local target
   case $1 in
-    ci) for target in $(targets_of ci) clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
+    ci) for target in $(targets_of ci) efcore10 clients scripts demo sdk-only lint; do needs_of "$target"; done ;;
     full) for target in "${full_stages[@]}"; do needs_of "$target"; done ;;
     system | campaign | extended) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     coverage) for target in $(get_coverage_targets); do needs_of "$(get_requirement "$target")"; done ;;
@@ -31,7 +31,7 @@ needs_of() {
     docker:?*) echo dotnet docker ;;
     native) echo dotnet redis-server script jq c-compiler ;;
     sdk-only) echo dotnet bwrap ;;
-    net11) echo dotnet redis-server python3 net11-runtime ;;
+    efcore10) echo dotnet redis-server postgresql pgbouncer mariadb ;;
     wine) echo dotnet redis-server python3 wine64 windows-runtime ;;
     clients) echo dotnet redis-server node npm openssl python-tools nginx ;;
     alerts) needs_of Chart.Tests && echo prometheus ;;
@@ -61,8 +61,9 @@ needs_of_project() {
     AspNetCore.Tests) echo chromium nginx ;;
     Chart.Tests) echo node npm curl busybox chart-tools ;;
     Cli.Tests) echo script jq ;;
-    EntityFrameworkCore.Tests) echo postgresql pgbouncer mariadb ;;
-    ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
+    EntityFrameworkCore.Tests) echo postgresql pgbouncer ;;
+    ExactlyOnce.Tests) echo postgresql ;;
+    Fencing.Tests) echo postgresql mariadb ;;
     Repository.Tests) echo git luacheck curl powershell ;;
     Samples.Tests) echo postgresql chromium ;;
     Server.Tests) echo chromium nginx node npm client-generators ;;
@@ -106,7 +107,6 @@ tools_script() {
     client-generators) echo tests/RedisLocking.Server.Tests/Clients/Tools/install.sh ;;
     chart-tools) echo tests/System/RedisLocking.Chart.Tests/Tools/install.sh ;;
     eslint) echo tests/Support/lint/install-eslint.sh ;;
-    net11-runtime) echo tests/System/platforms/install-net11.sh ;;
     windows-runtime) echo tests/System/platforms/install-windows.sh ;;
     *) return 1 ;;
   esac

@@ -7,8 +7,8 @@
 #         PROJECT:quick      only its Unit and Redis tiers
 #         PROJECT:NAME,...   only these classes or folders, as in Tests:Leases,TurnTests
 #         PROJECT:least      all tiers on the oldest supported StackExchange.Redis
-#         Benchmarks:build, models, lint, databases:mysql, databases:mongodb, efcore, native, servers, clients,
-#         clients:examples, alerts, kubernetes, pods, sdk-only, net11, wine
+#         Benchmarks:build, models, lint, databases:mysql, databases:mongodb, efcore, efcore10, native, servers, clients,
+#         clients:examples, alerts, kubernetes, pods, sdk-only, wine
 #
 # The analyzers take most of the time of a build, so they run only with --analyzers.
 

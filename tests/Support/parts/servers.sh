@@ -46,21 +46,21 @@ run_features() {
   local profile classes=()
   for profile in "${profiles[@]}"; do classes+=(-class "*.${profile//-/}Tests"); done
   run_tests "$1, oldest client" Vendors.Tests least-client "${classes[@]}" &
-  run_tests "$1, newest client" Vendors.Tests net10.0 "${classes[@]}"
+  run_tests "$1, newest client" Vendors.Tests net11.0 "${classes[@]}"
   wait
 }
 
 run_contracts() {
   local profile
   for profile in "${profiles[@]}"; do
-    REDIS_TEST_PROFILE=$profile run_tests "$1, $profile, locks" ContractTests net10.0 -class '*.Redis*' -class '*.Quorum*'
-    REDIS_TEST_PROFILE=$profile run_tests "$1, $profile, values" Optimistic.Tests net10.0 -class '*.Redis*'
+    REDIS_TEST_PROFILE=$profile run_tests "$1, $profile, locks" ContractTests net11.0 -class '*.Redis*' -class '*.Quorum*'
+    REDIS_TEST_PROFILE=$profile run_tests "$1, $profile, values" Optimistic.Tests net11.0 -class '*.Redis*'
   done
 }
 
 run_all() {
   local project
-  for project in "${projects[@]}"; do run_tests "$1, $project" "$project" net10.0; done
+  for project in "${projects[@]}"; do run_tests "$1, $project" "$project" net11.0; done
 }
 
 suite=${1:-}

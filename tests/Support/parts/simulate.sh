@@ -16,7 +16,7 @@ build() {
 }
 
 simulate() {
-  dotnet $project/bin/Release/net10.0/RedisLocking.Simulation.Tests.dll play "$@"
+  dotnet $project/bin/Release/net11.0/RedisLocking.Simulation.Tests.dll play "$@"
 }
 
 find_bugs() {

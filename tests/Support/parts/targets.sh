@@ -2,7 +2,7 @@
 # Describes the targets that "tests/run.sh only" accepts: what each one builds, requires and runs. only.sh explains their syntax.
 
 # The commands that can be targets, in the order in which they run.
-command_targets=(lint databases:mysql databases:mongodb efcore native servers clients clients:examples alerts kubernetes pods sdk-only net11 wine)
+command_targets=(lint databases:mysql databases:mongodb efcore efcore10 native servers clients clients:examples alerts kubernetes pods sdk-only wine)
 
 is_command_target() {
   is_among "$1" "${command_targets[@]}"
@@ -33,8 +33,8 @@ get_requirement() {
 # Prints the projects that must be built for a target, one on each line. "dotnet-test" represents the whole solution.
 get_required_projects() {
   case $1 in
-    lint | models | efcore | pods | net11 | wine) ;;
-    databases:mysql) printf '%s\n' Fencing.Tests EntityFrameworkCore.Tests ExactlyOnce.Tests ;;
+    lint | models | efcore | efcore10 | pods | wine) ;;
+    databases:mysql) echo Fencing.Tests ;;
     databases:mongodb) printf '%s\n' MongoDB.Tests ExactlyOnce.Tests ;;
     native | clients | clients:*) echo Cli.Tests ;;
     sdk-only) echo dotnet-test ;;
@@ -49,7 +49,7 @@ get_required_projects() {
 # Prints the arguments of tests/run.sh for a command target, after its projects have been built.
 get_command_line() {
   case $1 in
-    lint | efcore | net11 | wine) echo "$1" ;;
+    lint | efcore | efcore10 | wine) echo "$1" ;;
     databases:*) echo "databases ${1#*:} --no-build" ;;
     servers) echo "servers features ${other_servers[*]:?} --no-build" ;;
     clients:examples) echo 'clients --no-build -- -k test_the_examples' ;;

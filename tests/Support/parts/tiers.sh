@@ -11,6 +11,9 @@ engine_targets+=(Vendors.Tests Vendors.Tests:least)
 long_targets=(dotnet-test models Repository.Tests EntityFrameworkCore.Tests Outage.Tests Cli.Tests Samples.Tests Server.Tests)
 long_targets+=(ExactlyOnce.Tests SetUp.Tests Chart.Tests)
 
+# Their MySQL classes need EF Core 10, so only the commands efcore10 and databases run them.
+efcore10_projects=(EntityFrameworkCore.Tests ExactlyOnce.Tests)
+
 is_among() {
   local other
   for other in "${@:2}"; do [ "$other" = "$1" ] && return; done
@@ -69,11 +72,15 @@ targets_of() {
   done
 }
 
+# Prints xunit's options that exclude the categories which have commands of their own.
+exclude_categories() {
+  printf -- '-trait-\nCategory=%s\n' Databases Alerts Kubernetes
+}
+
 # Prints xunit's options, one on each line: filter_of SUITE TARGET
 filter_of() {
-  local category
-  # These have commands of their own.
-  for category in Databases Alerts Kubernetes; do printf '%s\n' -trait- "Category=$category"; done
+  exclude_categories
+  if is_among "${2%:*}" "${efcore10_projects[@]}"; then printf '%s\n' -class- '*MySql*'; fi
   case $1/$2 in
     system/*:least | ci/*:least) printf '%s\n' -trait- Tier=Campaign && classes_on_least_client "${2%:*}" ;;
     system/*) printf '%s\n' -trait Tier=System -trait- Tier=Campaign ;;

@@ -27,7 +27,7 @@ def eventually(condition: Callable[[], object], what: str) -> None:
 
 
 def built(project: str, assembly: str) -> list[str]:
-    path = ROOT / "src" / project / "bin/Release/net10.0" / assembly
+    path = ROOT / "src" / project / "bin/Release/net11.0" / assembly
     assert path.exists(), f"{path} is missing. Run tests/run.sh clients without --no-build."
     return ["dotnet", str(path)]
 

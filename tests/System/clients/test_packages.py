@@ -13,6 +13,7 @@ from proxy import Proxy
 from servers import PATIENCE, ROOT, environment
 
 TOOLS = ROOT / "src/typescript/node_modules"
+TSC = [str(TOOLS / ".bin/tsc"), "--ignoreConfig", "--types", "node"]
 HOLD = 'void new LockClient().withLock(`lock-${process.pid}`, (lease) => console.log("token", lease.token));'
 
 
@@ -46,13 +47,13 @@ def test_the_examples_in_python_run(page: str, proxy: Proxy) -> None:
 
 @pytest.mark.parametrize("page", ["docs/service/clients.md", "src/typescript/README.md"])
 def test_the_examples_in_typescript_compile_and_run(page: str, proxy: Proxy) -> None:
-    checks = ["--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2023", "--lib", "es2023"]
+    checks = ["--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2025", "--lib", "es2025"]
     sources: list[Path] = []
     for example in examples(page, "ts"):
         sources.append(installation() / f"example-{Path(page).stem}-{len(sources)}.ts")
         sources[-1].write_text(example)
 
-    run([str(TOOLS / ".bin/tsc"), *checks, *map(str, sources)])
+    run([*TSC, *checks, *map(str, sources)])
 
     for source in sources:
         assert_holds_a_lock(["node", str(source.with_suffix(".js"))], proxy)
@@ -87,9 +88,9 @@ def test_the_documented_command_installs_the_typescript_package(page: str, proxy
 def test_commonjs_can_require_the_typescript_package(proxy: Proxy) -> None:
     source = installation() / "required.cts"
     source.write_text(f'import {{ LockClient }} from "redislocking";\n{HOLD}')
-    run([str(TOOLS / ".bin/tsc"), "--strict", "--module", "node16", "--lib", "es2023", str(source)])
+    run([*TSC, "--strict", "--module", "node16", "--lib", "es2025", str(source)])
 
-    # Without the feature, Node.js loads modules as it did before 20.19.
+    # The option selects the CommonJS build, which is for loaders that can't require an ES module.
     assert_holds_a_lock(["node", "--no-experimental-require-module", str(source.with_suffix(".cjs"))], proxy)
     same = 'import("redislocking").then((it) => console.log(it.LockError === require("redislocking").LockError))'
     assert run(["node", "--input-type=commonjs", "--eval", same]) == "true\n"

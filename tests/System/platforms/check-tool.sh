@@ -17,7 +17,7 @@ done
 # Runs redislock, and stores what it prints in $output: expect EXIT_CODE ARGUMENT...
 expect() {
   local status=0
-  output=$("$host" src/RedisLocking.Cli/bin/Release/net10.0/redislock.dll "${@:2}" --json --redis "127.0.0.1:$port" --timeout 1m 2>&1) || status=$?
+  output=$("$host" src/RedisLocking.Cli/bin/Release/net11.0/redislock.dll "${@:2}" --json --redis "127.0.0.1:$port" --timeout 1m 2>&1) || status=$?
   echo "redislock $2 exited with code $status."
   [ "$status" -eq "$1" ] || fail "Expected exit code $1."
 }

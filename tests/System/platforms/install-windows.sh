@@ -7,9 +7,11 @@ set -euo pipefail
 if [ -e "$wine_folder/installed" ]; then exit 0; fi
 if [ "${1:-}" = --check ]; then exit 1; fi
 
-# The SDK package contains dotnet.exe. The current patch of the frameworks comes from NuGet.
+# The SDK package contains dotnet.exe, which starts any version of the frameworks. Those come from NuGet.
 micromamba create --yes --quiet --prefix "$wine_folder/runtime" --override-channels --channel conda-forge --platform win-64 dotnet-sdk=10.0.100
 install_frameworks "$windows_root" "$windows_version" win-x64
+mkdir -p "$windows_root/host/fxr/$windows_version"
+mv "$windows_root/shared/Microsoft.NETCore.App/$windows_version/hostfxr.dll" "$windows_root/host/fxr/$windows_version"
 
 # Wine 8 crashes if an exception passes through the native code that invokes a method by reflection. This switch selects managed code instead.
 echo '{ "runtimeOptions": { "configProperties": { "Switch.System.Reflection.ForceEmitInvoke": true } } }' \

@@ -1,16 +1,13 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # The scripts that source this file read the variables.
-# The locations and settings of the additional .NET runtimes, and the code that their installers share.
+# The locations and settings of the Windows runtime, and the code that downloads it.
 
 # A Wine prefix links to the root of the file system, so it must be outside the repository, which tools and tests search.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/redis-locking
 
-net11_version=11.0.0
-net11_root=$cache/net11/$net11_version
-
 wine_folder=$cache/wine
 windows_root=$wine_folder/runtime/dotnet
-windows_version=10.0.12
+windows_version=11.0.1
 icu_version=72.1.0.3
 
 # Selects a dedicated Wine prefix. The overrides disable the download of Gecko, menu entries and the crash dialog.
@@ -29,7 +26,7 @@ download_packages() {
   cat >"$packages/Download.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
   </PropertyGroup>
   <ItemGroup>
     <PackageDownload Include="$(printf '%s;' "${@:2}")" Version="[$1]" />

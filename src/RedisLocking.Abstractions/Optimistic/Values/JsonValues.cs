@@ -18,10 +18,10 @@ internal static class JsonValues
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON, or wouldn't be read back whole.</exception>
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
     {
-        var resolver = VersionPropertyResolver.GetOrCreate(GetTypeInfo<T>(options));
+        var resolver = VersionPropertyResolver.GetOrCreate(options.GetTypeInfo<T>());
         var versionProperty = resolver.Find(value);
         var isOnDeclaredType = resolver.DeclaredJsonName is not null;
-        var type = GetTypeInfo<T>(RestoringOptions.GetOrCreate(options));
+        var type = RestoringOptions.GetOrCreate(options).GetTypeInfo<T>();
         var bytes = versionProperty?.JsonName is { } versionName
             ? WriteWithoutVersion(value, type, versionName, isOnDeclaredType)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
@@ -30,13 +30,13 @@ internal static class JsonValues
         // A converter writes a number, a string or a similar value as a whole.
         var hasMembers = type.Kind != JsonTypeInfoKind.None || typeof(T) == typeof(object) || Nullable.GetUnderlyingType(typeof(T)) is not null;
         if (value is not null && hasMembers)
-            ThrowIfNotReadBack(key, value, bytes, versionProperty?.GetVersion(value) ?? 0, options.GetTypeInfo(typeof(T)));
+            ThrowIfNotReadBack(key, value, bytes, versionProperty?.GetVersion(value) ?? 0, options.GetTypeInfo<T>());
         return bytes;
     }
 
     public static Entry<T> Read<T>(StoredEntry entry, JsonSerializerOptions options)
     {
-        var type = GetTypeInfo<T>(options);
+        var type = options.GetTypeInfo<T>();
         try
         {
             return CreateEntry(entry, (T)DeserializeWithVersion(entry.Value.Span, entry.Version, type)!);
@@ -197,12 +197,10 @@ internal static class JsonValues
     }
 
     private static VersionProperty? FindVersionProperty<T>(T value, JsonSerializerOptions options) =>
-        value is null ? null : VersionPropertyResolver.GetOrCreate(GetTypeInfo<T>(options)).Find(value);
+        value is null ? null : VersionPropertyResolver.GetOrCreate(options.GetTypeInfo<T>()).Find(value);
 
     private static Entry<T> CreateEntry<T>(StoredEntry entry, T value) => new(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision);
 
     private static JsonNodeOptions CreateNodeOptions(JsonSerializerOptions options) =>
         new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
-
-    private static JsonTypeInfo<T> GetTypeInfo<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 }

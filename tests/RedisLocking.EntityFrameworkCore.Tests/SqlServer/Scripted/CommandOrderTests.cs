@@ -54,7 +54,8 @@ public sealed class CommandOrderTests : ScriptedTest
             scope.Complete();
         });
 
-        Endpoint.Steps.ShouldBe("record begin check read write commit");
+        // SqlClient sets the isolation level again when the connection is reopened.
+        Endpoint.Steps.ShouldBe("record begin check read isolation write commit");
     }
 
     [Fact]

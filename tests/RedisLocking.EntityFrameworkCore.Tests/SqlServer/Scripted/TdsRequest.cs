@@ -43,6 +43,7 @@ internal sealed record TdsRequest(TdsRequestType Type, bool ResetsSession, byte[
         _ when Sql.Contains("@@TRANCOUNT") => "probe",
         _ when Sql.Contains("SAVE TRANSACTION") => "savepoint",
         _ when Sql.Contains("UPDATE ") => "write",
+        _ when Sql.StartsWith("SET TRANSACTION ISOLATION LEVEL", StringComparison.Ordinal) => "isolation",
         _ => "read",
     };
 

@@ -93,7 +93,7 @@ public sealed class ManualTime : TimeProvider
     public async Task AdvanceSlowlyUntilAsync(Task task)
     {
         ArgumentNullException.ThrowIfNull(task);
-        while (await Task.WhenAny(task, Task.Delay(SlowAdvanceStep * 10)) != task)
+        while (!await task.CompletesWithinAsync(SlowAdvanceStep * 10))
             Advance(SlowAdvanceStep);
         await task;
     }
@@ -112,7 +112,7 @@ public sealed class ManualTime : TimeProvider
     public async Task AdvanceQuicklyUntilAsync(Task task)
     {
         ArgumentNullException.ThrowIfNull(task);
-        while (await Task.WhenAny(task, Task.Delay(QuickAdvanceStep / 20)) != task)
+        while (!await task.CompletesWithinAsync(QuickAdvanceStep / 20))
             Advance(QuickAdvanceStep);
         await task;
     }

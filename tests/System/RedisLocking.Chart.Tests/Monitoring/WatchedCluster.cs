@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Monitoring;
 
@@ -75,8 +76,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
     {
         while (true)
         {
-            var completed = await Task.WhenAny(stopSignal, Task.Delay(TimeSpan.FromSeconds(1)));
-            if (completed == stopSignal)
+            if (await stopSignal.CompletesWithinAsync(TimeSpan.FromSeconds(1)))
                 return;
 
             await installation.SendAsync(HttpMethod.Get, "/readyz");

@@ -10,7 +10,7 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
     [Fact]
     public async Task Bench_measures_round_trips_and_handoffs_and_leaves_no_lock()
     {
-        var measured = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "bench", "--for", "1s", "--json")).Output).RootElement;
+        var measured = JsonElement.Parse((await Redislock.RunAsync(redis.Server, "bench", "--for", "1s", "--json")).Output);
 
         foreach (var metric in (string[])["roundTrip", "handOff"])
         {

@@ -39,13 +39,13 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
     [Fact]
     public async Task JSON_output_includes_the_token_and_expiry_of_a_lease()
     {
-        var acquired = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "acquire", "--key", "json", "--ttl", "1m", "--json")).Output).RootElement;
+        var acquired = JsonElement.Parse((await Redislock.RunAsync(redis.Server, "acquire", "--key", "json", "--ttl", "1m", "--json")).Output);
         acquired.GetProperty("name").GetString().ShouldBe("json");
         acquired.GetProperty("token").GetInt64().ShouldBeGreaterThan(0);
         acquired.GetProperty("expiresIn").GetDouble().ShouldBe(60);
 
         var handle = acquired.GetProperty("lease").GetString()!;
-        var renewed = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "renew", handle, "--json")).Output).RootElement;
+        var renewed = JsonElement.Parse((await Redislock.RunAsync(redis.Server, "renew", handle, "--json")).Output);
         renewed.GetProperty("token").GetInt64().ShouldBe(acquired.GetProperty("token").GetInt64());
         renewed.GetProperty("expiresIn").GetDouble().ShouldBeInRange(1, 60);
         (await Redislock.RunAsync(redis.Server, "release", handle, "--json")).Output.ShouldBe("{\"released\":true}\n");

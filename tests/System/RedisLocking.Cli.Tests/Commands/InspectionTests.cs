@@ -25,7 +25,7 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "json list", "--ttl", "10m", "--mode", "read", "--owner", "o");
 
-        var lockInfo = JsonDocument.Parse((await Redislock.RunAsync(redis.Server, "list", "json list", "--json")).Output).RootElement.EnumerateArray()
+        var lockInfo = JsonElement.Parse((await Redislock.RunAsync(redis.Server, "list", "json list", "--json")).Output).EnumerateArray()
             .ShouldHaveSingleItem();
 
         lockInfo.GetProperty("type").GetString().ShouldBe("readWrite");
@@ -82,7 +82,7 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
             do
             {
                 await act();
-                await Task.WhenAny(line, Task.Delay(500));
+                await line.CompletesWithinAsync(TimeSpan.FromMilliseconds(500));
                 if (!line.IsCompleted && type == "granted")
                     await redis.Server.CliAsync("DEL", "locks:{watched:a}");
             }

@@ -27,7 +27,7 @@ public sealed class JobsTests
 
         (await RunAsync("jobs")).Output.ShouldBe("z&/\\u001B[2J\tabandoned\t@daily\t2024-01-01 02:00:00Z\t1\t\t\na\tnot-started\t\t\t0\t\t\n");
         (await RunAsync("retry", name)).ExitCode.ShouldBe(0);
-        var listed = JsonDocument.Parse((await RunAsync("jobs", "z&", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
+        var listed = JsonElement.Parse((await RunAsync("jobs", "z&", "--json")).Output).EnumerateArray().ShouldHaveSingleItem();
         listed.EnumerateObject().Select(field => field.Name)
             .ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder", "overdue"]);
         listed.GetProperty("state").GetString().ShouldBe("retrying");
@@ -59,7 +59,7 @@ public sealed class JobsTests
         piped.ExitCode.ShouldBe(0);
         piped.Output.ShouldStartWith("stopped\tnot-started\t@daily (UTC)\t\t0\t\t\n");
         piped.Error.ShouldBe("redislock: job 'stopped' is overdue: an occurrence was not started.\n");
-        JsonDocument.Parse(json.Output).RootElement.EnumerateArray().Select(job => job.GetProperty("overdue").GetRawText()).ShouldBe(["true", "false", "null"]);
+        JsonElement.Parse(json.Output).EnumerateArray().Select(job => job.GetProperty("overdue").GetRawText()).ShouldBe(["true", "false", "null"]);
         json.Error.ShouldBeEmpty();
     }
 

@@ -22,7 +22,7 @@ public sealed class WaitsTests
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListWaitsAsync()).Count == 1, "the wait is listed");
 
         var cells = (await RunAsync("waits")).Output.Split('\t');
-        var wait = JsonDocument.Parse((await RunAsync("waits", "a&b", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
+        var wait = JsonElement.Parse((await RunAsync("waits", "a&b", "--json")).Output).EnumerateArray().ShouldHaveSingleItem();
         var none = await RunAsync("waits", "a&c", "--json");
 
         cells[..^1].ShouldBe([$"checkout ({wait.GetProperty("machine")}/{Environment.ProcessId})", "c\\u0009d", "a&b\\u000A", "job 7"]);

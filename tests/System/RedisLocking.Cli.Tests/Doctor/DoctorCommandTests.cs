@@ -14,12 +14,12 @@ public sealed partial class DoctorCommandTests
     {
         await using var redis = await RedisServer.StartAsync();
         var section = Document.GetSection(RepositoryRoot.Read("docs/cli.md"), "doctor");
-        var documented = JsonDocument.Parse(Document.GetCodeBlocks(section, "json").Single()).RootElement;
+        var documented = JsonElement.Parse(Document.GetCodeBlocks(section, "json").Single());
 
         var result = await Redislock.RunAsync(redis, "doctor", "--json");
 
         result.ExitCode.ShouldBe(0, result.Output + result.Error);
-        var printed = JsonDocument.Parse(result.Output).RootElement;
+        var printed = JsonElement.Parse(result.Output);
         GetFieldNames(printed).ShouldBe(GetFieldNames(documented));
         GetFieldNames(printed.GetProperty("nodes")[0]).ShouldBe(GetFieldNames(documented.GetProperty("nodes")[0]));
         GetFieldNames(printed.GetProperty("checks")[0]).ShouldBe(GetFieldNames(documented.GetProperty("checks")[0]));

@@ -128,7 +128,7 @@ public abstract class CronContract
         result.ExitCode.ShouldBe(0, result.Error);
         result.Output.ShouldBe("", result.Error);
         var lastEvent = result.Error.TrimEnd().Split('\n')[^1];
-        return JsonDocument.Parse(lastEvent).RootElement.GetProperty("why").GetString();
+        return JsonElement.Parse(lastEvent).GetProperty("why").GetString();
     }
 
     /// <summary>Starts a host with a yearly schedule, so that the default wait exceeds the maximum duration of a timer.</summary>

@@ -42,11 +42,11 @@ public sealed class ServiceTests : IAsyncLifetime
     [Fact]
     public async Task Lease_can_be_acquired_renewed_and_released_through_the_service()
     {
-        var acquired = JsonDocument.Parse((await _service.RunAsync("acquire", "--key", "script", "--ttl", "10m", "--json")).Output).RootElement;
+        var acquired = JsonElement.Parse((await _service.RunAsync("acquire", "--key", "script", "--ttl", "10m", "--json")).Output);
         var handle = acquired.GetProperty("lease").GetString()!;
         acquired.GetProperty("expiresIn").GetDouble().ShouldBe(600);
 
-        var renewed = JsonDocument.Parse((await _service.RunAsync("renew", handle, "--json")).Output).RootElement;
+        var renewed = JsonElement.Parse((await _service.RunAsync("renew", handle, "--json")).Output);
         renewed.GetProperty("token").GetInt64().ShouldBe(acquired.GetProperty("token").GetInt64());
         (await _service.RunAsync("release", handle)).Output.ShouldBe("released\n");
         (await _service.RunAsync("release", handle)).ExitCode.ShouldBe(ExitStatus.Lost);
@@ -148,7 +148,7 @@ public sealed class ServiceTests : IAsyncLifetime
             await _service.RunAsync("acquire", "--key", $"watched {Guid.NewGuid():N}");
         }
 
-        JsonDocument.Parse(await line).RootElement.GetProperty("type").GetString().ShouldBe("granted");
+        JsonElement.Parse(await line).GetProperty("type").GetString().ShouldBe("granted");
         watch.Signal(Redislock.SigTerm);
         (await watch.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
     }

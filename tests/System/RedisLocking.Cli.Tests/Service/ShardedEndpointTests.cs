@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.TestSupport;
 

@@ -47,7 +47,11 @@ internal static class SqlShop
     public static DbContextOptionsBuilder Use(this DbContextOptionsBuilder options, Database database, string connection) => database switch
     {
         Database.PostgreSql => options.UseNpgsql(connection),
+#if EFCORE10
         Database.MySql => options.UseMySql(connection, ServerVersion.AutoDetect(connection)),
+#else
+        Database.MySql => throw new NotSupportedException("MySQL needs EF Core 10. Run 'tests/run.sh efcore10'."),
+#endif
         _ => options.UseSqlite(connection),
     };
 

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Payments.Charging;
 using Payments.Simulation;
 using RedisLocking.ExactlyOnce.Shop;

@@ -43,7 +43,7 @@ public abstract class Site(Database database) : IAsyncLifetime
         return _victim;
     }
 
-    internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Any();
+    internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Count > 0;
 
     internal Task DeleteLockAsync(string name) => _redis.CliAsync("DEL", $"locks:{{{name}}}");
 

@@ -219,5 +219,5 @@ public sealed class OverloadedInstanceTests : DedicatedRedisTestBase
     }
 
     private Task UntilNoLockIsLeftAsync() =>
-        Eventually.BecomesTrueAsync(async () => !(await Server.CliAsync("KEYS", "locks:{*}")).Texts.Any(), "no lock is left");
+        Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("KEYS", "locks:{*}")).Texts.Count == 0, "no lock is left");
 }

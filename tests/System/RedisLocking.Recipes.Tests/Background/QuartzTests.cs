@@ -1,6 +1,4 @@
-using System.Collections.Specialized;
 using Quartz;
-using Quartz.Impl;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Recipes.Tests.Background;
@@ -27,7 +25,7 @@ public sealed class QuartzTests
         }
         finally
         {
-            await Task.WhenAll(firstScheduler.Shutdown(waitForJobsToComplete: true), secondScheduler.Shutdown(waitForJobsToComplete: true));
+            await ShutDownAsync(firstScheduler, secondScheduler);
         }
 
         reports.Occurrences.ShouldBeUnique();
@@ -59,7 +57,7 @@ public sealed class QuartzTests
             write.Fail();
 
         await Eventually.BecomesTrueAsync(() => reports.Occurrences.Contains(interrupted), "the interrupted occurrence is complete");
-        await Task.WhenAll(first.Shutdown(waitForJobsToComplete: true), second.Shutdown(waitForJobsToComplete: true));
+        await ShutDownAsync(first, second);
         reports.Occurrences.ShouldBeUnique();
     }
 
@@ -81,26 +79,28 @@ public sealed class QuartzTests
 
     private static async Task<IScheduler> ScheduleAsync(RecordingJobFactory jobs, string schedule = "* * * * * ?")
     {
-        // With this threshold, every late trigger is treated as a misfire.
-        var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
-        var scheduler = await new StdSchedulerFactory(settings).GetScheduler();
-        scheduler.JobFactory = jobs;
-        var trigger = TriggerBuilder.Create().WithCronSchedule(schedule, cron => cron.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
+        var scheduler = await jobs.CreateSchedulerAsync();
+        var trigger = TriggerBuilder.Create()
+            .WithCronSchedule(schedule, cron => cron.WithMisfireInstruction(CronTriggerMisfireInstruction.IgnoreMisfires))
+            .Build();
         await scheduler.ScheduleJob(JobBuilder.Create<NightlyReport>().WithIdentity("report").Build(), trigger);
         return scheduler;
     }
+
+    private static Task ShutDownAsync(params IScheduler[] schedulers) =>
+        Task.WhenAll(schedulers.Select(scheduler => scheduler.Shutdown(waitForJobsToComplete: true).AsTask()));
 
     #region quartz-job
     [DisallowConcurrentExecution]   // Runs missed occurrences in order.
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports) : IJob
     {
-        public async Task Execute(IJobExecutionContext context)
+        public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken)
         {
             // After TriggerJob, the time has a fraction of a second.
             var due = DateTimeOffset.FromUnixTimeSeconds(context.ScheduledFireTimeUtc!.Value.ToUnixTimeSeconds());
 
             // By default, Quartz doesn't cancel this token at shutdown. Don't link it to ApplicationStopping.
-            var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(run, ct), context.CancellationToken);
+            var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(run, ct), cancellationToken);
             if (outcome == JobOutcome.GivenUp)
                 throw new JobExecutionException("All attempts have failed.");
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using System.Collections.Specialized;
 using Quartz;
-using Quartz.Spi;
+using Quartz.Extensibility;
 
 namespace RedisLocking.Recipes.Tests.Background;
 
@@ -9,15 +10,21 @@ internal sealed class RecordingJobFactory(IJob job) : IJobFactory, IJob
 {
     public ConcurrentQueue<DateTimeOffset> Completed { get; } = new();
 
-    public IJob NewJob(TriggerFiredBundle bundle, IScheduler scheduler) => this;
-
-    public void ReturnJob(IJob job)
+    /// <summary>Creates a scheduler that runs this job for every trigger, and treats every late trigger as a misfire.</summary>
+    public ValueTask<IScheduler> CreateSchedulerAsync()
     {
+        var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
+        var services = new ServiceCollection().AddLogging().AddQuartz(settings, quartz => quartz.UseJobFactory(this)).BuildServiceProvider();
+        return services.GetRequiredService<ISchedulerFactory>().GetScheduler();
     }
 
-    public async Task Execute(IJobExecutionContext context)
+    public ValueTask<JobScope> CreateJob(TriggerFiredBundle bundle, IScheduler scheduler, CancellationToken cancellationToken) => new(new JobScope(this));
+
+    public ValueTask ReturnJob(JobScope scope, CancellationToken cancellationToken) => ValueTask.CompletedTask;
+
+    public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken)
     {
-        await job.Execute(context);
+        await job.Execute(context, cancellationToken);
         Completed.Enqueue(context.ScheduledFireTimeUtc!.Value);
     }
 }

@@ -1,9 +1,7 @@
-using System.Collections.Specialized;
 using Hangfire;
 using Hangfire.InMemory;
 using Microsoft.Extensions.Hosting;
 using Quartz;
-using Quartz.Impl;
 
 namespace RedisLocking.Recipes.Tests.Background;
 
@@ -68,7 +66,7 @@ public sealed class SchedulerDeploymentTests(RedisServerFixture redis) : RecipeT
     /// <summary>Writes the report without the library.</summary>
     public sealed class PlainReport(WrittenReports reports) : IJob
     {
-        public Task Execute(IJobExecutionContext context) => reports.WriteAsync(Due, context.CancellationToken);
+        public ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken) => new(reports.WriteAsync(Due, cancellationToken));
 
         public Task RunAsync() => reports.WriteAsync(Due, CancellationToken.None);
     }
@@ -91,12 +89,13 @@ public sealed class SchedulerDeploymentTests(RedisServerFixture redis) : RecipeT
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString() };
-            var scheduler = await new StdSchedulerFactory(settings).GetScheduler(stoppingToken);
             IJob job = locks is null ? new PlainReport(reports) : new QuartzTests.NightlyReport(locks, reports);
-            scheduler.JobFactory = new RecordingJobFactory(job);
-            var trigger = TriggerBuilder.Create().StartAt(Due).WithSimpleSchedule(once => once.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
-            await scheduler.ScheduleJob(JobBuilder.Create(job.GetType()).Build(), trigger, stoppingToken);
+            var scheduler = await new RecordingJobFactory(job).CreateSchedulerAsync();
+            var trigger = TriggerBuilder.Create()
+                .StartAt(Due)
+                .WithSimpleSchedule(once => once.WithMisfireInstruction(SimpleTriggerMisfireInstruction.IgnoreMisfires))
+                .Build();
+            await scheduler.ScheduleJob(JobBuilder.Create<RecordingJobFactory>().Build(), trigger, cancellationToken: stoppingToken);
             await scheduler.Start(stoppingToken);
 
             await Stopping;

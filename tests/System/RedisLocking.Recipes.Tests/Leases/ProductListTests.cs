@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace RedisLocking.Recipes.Tests.Leases;
 
 /// <summary>Tests the code of docs/locks/locks.md that locks each element of a list.</summary>

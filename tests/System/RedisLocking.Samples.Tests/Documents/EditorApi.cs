@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DocumentEditor.Documents;
 using DocumentEditor.Editing;
 using Microsoft.AspNetCore.Mvc.Testing;

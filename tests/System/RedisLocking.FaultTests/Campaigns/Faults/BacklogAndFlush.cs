@@ -31,8 +31,7 @@ internal sealed class BacklogAndFlush : CampaignFault
         var readings = new List<CounterRead>();
         while (true)
         {
-            var completed = await Task.WhenAny(backlog, Task.Delay(PollInterval));
-            if (completed == backlog)
+            if (await backlog.CompletesWithinAsync(PollInterval))
                 break;
 
             foreach (var primary in await environment.Servers.GetPrimariesAsync())

@@ -144,8 +144,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
     {
         _isStopping = true;
         await SendAsync("stop");
-        var completed = await Task.WhenAny(_reading, Task.Delay(StopTimeout));
-        if (completed != _reading)
+        if (!await _reading.CompletesWithinAsync(StopTimeout))
         {
             Record(new Failed(Clock.Now, Name, "it did not stop, because a call hangs"));
             await KillAsync();
