@@ -148,9 +148,11 @@ internal sealed class FencedContext(ContextState state, ContextFence fence)
     public async Task WithOpenConnectionAsync(Func<CancellationToken, Task> action, CancellationToken cancellationToken)
     {
         fence.OpenTracker.OnOperationPending();
-        await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+        var hasOpened = await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            if (hasOpened && ApplicationTransactions.Ambient is not null)
+                await fence.Checker.Rows.StartScopeTransactionAsync(cancellationToken).ConfigureAwait(false);
             await action(cancellationToken).ConfigureAwait(false);
         }
         finally

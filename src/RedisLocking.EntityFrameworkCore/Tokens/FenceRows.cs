@@ -212,6 +212,23 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return row is [bool isReadOnly, bool lacksTable, var sessionId] ? (isReadOnly, lacksTable, sessionId) : default;
     }
 
+    /// <summary>Begins the transaction of the ambient scope, so that the connection can close without another command.</summary>
+    public async Task StartScopeTransactionAsync(CancellationToken cancellationToken)
+    {
+        if (Provider.ScopeStartStatement is not { } statement)
+            return;
+
+        try
+        {
+            var session = new SqlSession(Connection) { CommandTimeout = connection.CommandTimeout };
+            await session.ExecuteAsync(statement, [], cancellationToken).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (failure.SqlState == PostgreSqlFailedTransaction)
+        {
+            // The transaction has already begun.
+        }
+    }
+
     public Task AbortAsync(FencedTransaction session) => session.AbortAsync(Table.Dialect);
 
     public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
