@@ -2,6 +2,7 @@ using System.Reflection;
 using RedisLocking.EfCoreSuites.Suites;
 using Xunit;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace RedisLocking.EfCoreSuites.Specification;
 
@@ -49,12 +50,15 @@ internal sealed class SpecificationCase(MethodInfo method, object?[] row)
         return canRun && method.GetCustomAttributes<FactAttribute>().FirstOrDefault() is { Skip: null };
     }
 
-    // [InlineData(null)] provides a null row instead of a row that contains null.
+    // The suites create their rows synchronously, and none of them needs to be disposed.
     private static IEnumerable<object?[]> GetRows(MethodInfo method)
     {
         if (!method.GetCustomAttributes<TheoryAttribute>().Any())
             return [[]];
-        return method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).Select(object?[] (row) => row ?? new object?[1]);
+
+        return ExtensibilityPointFactory.GetMethodDataAttributes(method)
+            .SelectMany(data => data.GetData(method, new DisposalTracker()).AsTask().GetAwaiter().GetResult())
+            .Select(row => row.GetData());
     }
 
     private async Task InvokeAsync(object test)

@@ -20,10 +20,10 @@ internal sealed class SqliteStore(string name, SqliteStoreFactory factory, Sqlit
     }
 
     // Some tests create their own database, but an application wouldn't do that under a lock.
-    public override Task CleanAsync(DbContext context) => TestLocks.RunWithoutLockAsync(() =>
+    public override Task CleanAsync(DbContext context, bool createTables = true) => TestLocks.RunWithoutLockAsync(() =>
     {
         ReplaceFile([]);
-        return context.Database.EnsureCreatedAsync();
+        return createTables ? context.Database.EnsureCreatedAsync() : Task.CompletedTask;
     });
 
     public void TakeSnapshot() => _snapshot = File.ReadAllBytes(settings.DataSource);

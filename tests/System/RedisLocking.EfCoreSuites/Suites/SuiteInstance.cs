@@ -1,7 +1,6 @@
 using System.Reflection;
 using RedisLocking.EfCoreSuites.Stores;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace RedisLocking.EfCoreSuites.Suites;
 
@@ -84,6 +83,16 @@ internal sealed class SuiteInstance
 
     private sealed class NoOutput : ITestOutputHelper
     {
+        public string Output => "";
+
+        public void Write(string message)
+        {
+        }
+
+        public void Write(string format, params object[] args)
+        {
+        }
+
         public void WriteLine(string message)
         {
         }

@@ -16,7 +16,7 @@ internal sealed class SuiteMembers(Suite suite, SuiteInstance instance)
     /// <summary>Returns the body of a virtual method, which receives the arguments as an array, or null to inherit the method.</summary>
     public Func<object?[], object?>? FindBody(MethodInfo method) => method.Name switch
     {
-        "get_TestStoreFactory" => _ => Stores,
+        "get_TestStoreFactory" or "get_NonSharedTestStoreFactory" => _ => Stores,
         "get_TestHelpers" when method.IsAbstract => _ => new SqliteTestHelpers(Stores),
         "get_StoreName" when method.IsAbstract => _ => suite.Name,
         "get_ContextType" when suite.ContextType is not null => _ => suite.ContextType,
