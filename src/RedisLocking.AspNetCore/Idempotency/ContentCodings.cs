@@ -35,6 +35,7 @@ internal static class ContentCodings
             "BR" => new BrotliStream(coded, CompressionMode.Decompress),
             "GZIP" => new GZipStream(coded, CompressionMode.Decompress),
             "DEFLATE" => new ZLibStream(coded, CompressionMode.Decompress),
+            "ZSTD" => new ZstandardStream(coded, CompressionMode.Decompress),
             "IDENTITY" => coded,
             _ => default(Stream),
         };

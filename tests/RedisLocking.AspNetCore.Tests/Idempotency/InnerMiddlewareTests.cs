@@ -71,6 +71,7 @@ public sealed class InnerMiddlewareTests
     [InlineData("br", "identity", "")]
     [InlineData("br", "gzip", "")]
     [InlineData("br", "br;q=0, *", "")]
+    [InlineData("zstd", "gzip", "")]
     [InlineData("gzip", null, "")]
     [InlineData("gzip", "br, GZIP", "gzip")]
     [InlineData("gzip", "*", "gzip")]
@@ -99,14 +100,14 @@ public sealed class InnerMiddlewareTests
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
         {
-            response.Headers.ContentEncoding = "zstd";
+            response.Headers.ContentEncoding = "compress";
             return $"Run {++_runs}";
         }));
 
-        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: compress").ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: gzip").GetStatusAsync()).ShouldBe(406);
 
         // The 406 doesn't affect the stored response.
-        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: compress").ReadTextAsync()).ShouldBe("Run 1");
     }
 }
