@@ -70,6 +70,25 @@ public sealed partial class ScanCooldownTests(DashboardBrowser browser) : Dedica
     }, "#/contention");
 
     [Fact]
+    public async Task Delayed_response_does_not_make_a_scan_seem_newer() => await browser.VisitAsync(_service, async page =>
+    {
+        await page.WaitUntilLiveAsync();
+        await page.Page.RouteAsync("**/v1/contention", async route =>
+        {
+            var response = await route.FetchAsync();
+            Dictionary<string, string> headers = new(response.Headers) { ["date"] = $"{DateTimeOffset.UtcNow.AddHours(-1):R}" };
+            await route.FulfillAsync(new() { Response = response, Headers = headers });
+        });
+
+        await page.Page.GotoAsync("/#/contention");
+
+        await Expect(page.Page.Locator("#heading")).ToHaveTextAsync("Contention");
+        await Expect(page.ReadTime).ToContainTextAsync("Read at");
+        var secondsAhead = await page.ReadTime.EvaluateAsync<double>("element => (element.dataset.readAt - Date.now()) / 1000");
+        secondsAhead.ShouldBeLessThan(600);
+    });
+
+    [Fact]
     public async Task Waiter_total_agrees_with_the_rows_before_the_next_scan() => await browser.VisitAsync(_service, async page =>
     {
         await Expect(page.ReadTime).ToContainTextAsync("Read at");

@@ -4,13 +4,17 @@ import { duration, time } from "./format.js";
 
 const usualTtl = 30;
 const minShownAgeSeconds = 5; // Data that is younger is as current as the page's refresh can make it.
+const maxOffsetSamples = 20;
 let offset = 0; // How far the server's clock is ahead of this one, in milliseconds.
+let offsetSamples = [];
 
 /** Reads the server's time from a Date header. The header has whole seconds, so a smaller difference is ignored. */
 export function heardServerTime(header) {
   const heard = Date.parse(header);
   if (Number.isNaN(heard)) return;
-  const ahead = heard + 500 - Date.now();
+  offsetSamples = [...offsetSamples, heard + 500 - Date.now()].slice(-maxOffsetSamples);
+  // A delayed response makes the server's clock seem late, so the greatest sample is the most accurate.
+  const ahead = Math.max(...offsetSamples);
   offset = Math.abs(ahead) < 1_500 ? 0 : ahead;
 }
 
