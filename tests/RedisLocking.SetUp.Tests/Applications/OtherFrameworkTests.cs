@@ -53,7 +53,13 @@ public sealed class OtherFrameworkTests
             [Locked("a")] public Task Run() => Work.Run();
         }
         """)]
-    [InlineData("Services", """[Locked("a")] public class Report : Quartz.IJob { public Task Execute(Quartz.IJobExecutionContext context) => Work.Run(); }""")]
+    [InlineData("Services", """
+        [Locked("a")]
+        public class Report : Quartz.IJob
+        {
+            public ValueTask Execute(Quartz.IJobExecutionContext context, CancellationToken cancellationToken) => new(Work.Run());
+        }
+        """)]
     [InlineData("Services", """public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""")]
     public async Task Analyzer_warns_about_an_unenforced_attribute_until_its_place_is_declared(string place, string types)
     {
