@@ -23,7 +23,8 @@ internal static class ObservedRows
         // The rows are still read synchronously. Only a reload is asynchronous, and blocks the thread.
         public IEnumerator<T> GetEnumerator()
         {
-            var source = ((IEnumerable<T>)rows).ToAsyncEnumerable();
+            // Without Select, ToAsyncEnumerable returns EF Core's object itself, whose asynchronous enumerator can't run a synchronous split query.
+            var source = ((IEnumerable<T>)rows).Select(static row => row).ToAsyncEnumerable();
             return query.ReadAsync(source).ToBlockingEnumerable().GetEnumerator();
         }
 

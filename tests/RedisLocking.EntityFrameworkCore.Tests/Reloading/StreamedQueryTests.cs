@@ -14,13 +14,15 @@ public sealed class StreamedQueryTests(Databases databases) : DepotTest(database
     [InlineData("projection")]
     [InlineData("raw SQL")]
     [InlineData("split query")]
+    [InlineData("synchronous split query")]
     public async Task Loop_that_clears_the_change_tracker_saves_every_row_and_loses_no_update(string form)
     {
         await Shipments.LoadAsync();
         await Scope.ChangeElsewhereAsync(db => db.Shipments.Find(3)!.Capacity = 6);
         var rows = form switch
         {
-            "synchronous" => Shipments.AsEnumerable().ToAsyncEnumerable(),
+            "synchronous" => ReadSynchronously(Shipments),
+            "synchronous split query" => ReadSynchronously(Shipments.Include(row => row.Parcels).AsSplitQuery()),
             "projection" => Shipments.Select(row => new { Shipment = row, row.Id }).AsAsyncEnumerable().Select(row => row.Shipment),
             "raw SQL" => Db.Shipments.FromSql($"SELECT * FROM Shipments").OrderBy(row => row.Id).AsAsyncEnumerable(),
             "split query" => Shipments.Include(row => row.Parcels).AsSplitQuery().AsAsyncEnumerable(),
@@ -37,6 +39,9 @@ public sealed class StreamedQueryTests(Databases databases) : DepotTest(database
         });
 
         ReadCapacities().ShouldBe([9, 9, 5]);
+
+        // Without Select, ToAsyncEnumerable would run the query asynchronously.
+        static IAsyncEnumerable<Shipment> ReadSynchronously(IEnumerable<Shipment> query) => query.Select(row => row).ToAsyncEnumerable();
     }
 
     [Fact]
