@@ -144,12 +144,14 @@ internal sealed class PartialReload(TrackingHistory history, StaleEntitySearch s
             entry.DetectChanges();
     }
 
-    // A removed owned object is no longer in its navigation, so the owned objects are also found by their foreign keys.
+    // A removed owned object is no longer in its navigation, so the owned objects are also found by their foreign keys. A replaced one shares
+    // its key with its successor.
     private IEnumerable<EntityEntry> WithAllOwned(EntityEntry root) =>
         root.WithTrackedOwned().Concat(GetOwnedByKey(root.GetInfrastructure())).DistinctByEntry();
 
     private IEnumerable<EntityEntry> GetOwnedByKey(IUpdateEntry owner) => owner.EntityType.GetReferencingForeignKeys()
         .Where(static key => key.IsOwnership)
         .SelectMany(ownership => Adapter.GetDependents(owner, ownership))
+        .SelectMany(static owned => owned.SharedIdentityEntry is { } replaced ? new[] { owned, replaced } : [owned])
         .SelectMany(owned => GetOwnedByKey(owned).Prepend(owned.ToEntityEntry()));
 }

@@ -99,6 +99,22 @@ public sealed class NavigationReloadTests(Databases databases) : DepotTest(datab
     }
 
     [Fact]
+    public async Task Reload_keeps_an_owned_object_whose_replacement_was_detected_before_the_lock()
+    {
+        var shipment = await Db.Shipments.SingleAsync(row => row.Id == 1);
+        shipment.Destination = new Place { City = "Lima" };
+        Db.ChangeTracker.DetectChanges();
+
+        await Scope.RunLockedAsync(async () =>
+        {
+            await Db.Shipments.FindAsync(1);
+            await Db.SaveChangesAsync();
+        });
+
+        (await Db.Shipments.AsNoTracking().SingleAsync(row => row.Id == 1)).Destination!.City.ShouldBe("Lima");
+    }
+
+    [Fact]
     public async Task Referenced_entity_is_reloaded_without_its_dependents_until_it_is_found_itself()
     {
         var shipment = await Db.Shipments.Include(row => row.Parcels).SingleAsync(row => row.Id == 1);
