@@ -23,6 +23,10 @@ internal static class AcceptedTestFailures
         "A partly loaded collection is completed",
         "After Query().Include of the inverse navigation, EF Core marks a many-to-many collection as loaded although it lacks rows. The reload adds them.");
 
+    private static readonly DifferenceKind MovedJsonObject = new(
+        "A JSON object from before the lock is moved to a new owner",
+        "The loaded value of its column can no longer be compared with the database, so the save reports a conflict.");
+
     private static readonly DifferenceKind InvalidTransaction = new(
         "The transaction can't run commands",
         "The test passes a transaction of another connection, or a wrapper that SQLite rejects. Under a lock, the fence is the first to send a command.");
@@ -40,6 +44,7 @@ internal static class AcceptedTestFailures
         "StoreGenerated" or "TableSplitting" when ExpectsValueThatIsNotStored(difference) => CurrentRow,
         "GraphUpdates" or "GraphUpdatesNotify" or "ProxyGraphLazy" or "ProxyGraphBoth" when IsRejectedReplacement(difference) =>
             AcceptedOutcomes.ReplacedOneToOne,
+        "JsonUpdate" when IsRejectedJsonMove(difference) => MovedJsonObject,
         "OptimisticConcurrency" => FindConcurrencyKind(difference),
         "Transaction" or "TransactionInterception" => FindTransactionKind(difference),
         _ => null,
@@ -63,6 +68,13 @@ internal static class AcceptedTestFailures
     private static bool IsRejectedReplacement(SpecificationDifference difference) => difference is
     {
         Method: "Save_changed_optional_one_to_one_with_alternate_key_in_store",
+        HasNewLocks: true,
+        Failure: DbUpdateConcurrencyException,
+    };
+
+    private static bool IsRejectedJsonMove(SpecificationDifference difference) => difference is
+    {
+        Method: "Replace_json_reference_root_preserves_nested_owned_entities_in_memory",
         HasNewLocks: true,
         Failure: DbUpdateConcurrencyException,
     };

@@ -102,7 +102,12 @@ internal static class SuiteCatalog
 
     private static Suite[] GetUpdateSuites() =>
     [
-        new("JsonUpdate", typeof(JsonUpdateTestBase<>)) { SampleSize = LargeSample, MustReload = true },
+        new("JsonUpdate", typeof(JsonUpdateTestBase<>))
+        {
+            ConfigureWarnings = warnings => warnings.Ignore(CoreEventId.AccidentalScalarCollection),
+            SampleSize = LargeSample,
+            MustReload = true,
+        },
         new("ComplexJsonUpdate", typeof(ComplexCollectionJsonUpdateTestBase<>)) { SampleSize = LargeSample, MustReload = true },
         new("ManyToManyTracking", typeof(ManyToManyTrackingRelationalTestBase<>)) { NeedsColumnDefaults = true },
         new("ComplexTypesTracking", typeof(ComplexTypesTrackingRelationalTestBase<>)),
