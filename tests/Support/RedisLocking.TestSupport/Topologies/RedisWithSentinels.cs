@@ -105,6 +105,16 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await WaitForPromotionAsync(previous);
     }
 
+    /// <summary>Fails over as the manual advises: the previous primary accepts no writes until it's a replica, so none are lost.</summary>
+    public async Task SwitchOverWithPausedWritesAsync()
+    {
+        var previous = Primary;
+        await previous.CliAsync("CLIENT", "PAUSE", "600000", "WRITE");
+        await SwitchOverAsync();
+        await previous.CliAsync("REPLICAOF", "127.0.0.1", Format(Primary.Port));
+        await previous.CliAsync("CLIENT", "UNPAUSE");
+    }
+
     /// <summary>Restarts a killed server as a replica of the primary, and waits until it's connected.</summary>
     public async Task RestartAsReplicaAsync(RedisServer server)
     {

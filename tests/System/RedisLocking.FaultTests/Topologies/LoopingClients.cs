@@ -39,13 +39,16 @@ internal sealed class LoopingClients : IAsyncDisposable
     /// <summary>Gets the number of calls that threw <see cref="LockUnavailableException"/>.</summary>
     public int Unavailable { get; private set; }
 
-    /// <summary>
-    /// Stops the clients after their current calls. Fails if a call threw an unexpected exception or the fencing tokens of a lock didn't increase.
-    /// </summary>
+    /// <summary>Stops the clients after their current calls. Fails if a call threw an unexpected exception.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
         await _running.WithTestTimeout();
+    }
+
+    /// <summary>Fails if the fencing tokens of a lock didn't increase. The clients must be stopped.</summary>
+    public void AssertTokensIncreased()
+    {
         foreach (var (name, tokens) in _tokens)
             tokens.Zip(tokens.Skip(1)).ShouldAllBe(pair => pair.First < pair.Second, $"the tokens of {name} increase in acquisition order");
     }

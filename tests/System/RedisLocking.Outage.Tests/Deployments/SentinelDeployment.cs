@@ -11,14 +11,7 @@ internal sealed class SentinelDeployment(RedisWithSentinels redis) : Deployment
 
     public override ValueTask DisposeAsync() => redis.DisposeAsync();
 
-    protected override async Task SwapRolesAsync(TimeSpan duration)
-    {
-        // Sentinel doesn't stop the previous primary from accepting writes, which would be lost.
-        await FailingServer.CliAsync("CLIENT", "PAUSE", "600000", "WRITE");
-        await redis.SwitchOverAsync();
-        await FailingServer.CliAsync("REPLICAOF", "127.0.0.1", $"{redis.Primary.Port}");
-        await FailingServer.CliAsync("CLIENT", "UNPAUSE");
-    }
+    protected override Task SwapRolesAsync(TimeSpan duration) => redis.SwitchOverWithPausedWritesAsync();
 
     protected override async Task FailOverSilentlyAsync(TimeSpan duration)
     {
