@@ -37,10 +37,8 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
     [InlineData(Handler.Fenced, 8)]
     public async Task Request_takes_a_fixed_number_of_database_round_trips(Handler handler, int roundTrips)
     {
-        var settings = new NpgsqlConnectionStringBuilder(Database.ConnectionString);
-        await using var proxy = TcpProxy.Start(settings.Port);
-        settings.Port = proxy.Port;
-        var application = BuildApplication(Database with { ConnectionString = settings.ConnectionString }, hasFence: true);
+        await using var proxy = StartProxy(out var database);
+        var application = BuildApplication(database, hasFence: true);
         await SendAsync(application, handler);
         var before = proxy.RoundTrips;
 
@@ -81,20 +79,24 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
     [Fact]
     public async Task Fence_allocates_a_bounded_amount_for_a_registration()
     {
-        var plain = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: false));
-        var fenced = await MeasureAllocationsAsync(BuildApplication(Database, hasFence: true));
+        // A call allocates about 4 KB less if its reply has already arrived. With the delay, both applications wait for their replies.
+        await using var proxy = StartProxy(out var database);
+        proxy.DelayToClient = TimeSpan.FromMilliseconds(20);
+
+        var plain = await MeasureAllocationsAsync(BuildApplication(database, hasFence: false));
+        var fenced = await MeasureAllocationsAsync(BuildApplication(database, hasFence: true));
 
         TestContext.Current.TestOutputHelper!.WriteLine($"{plain} bytes without the fence, {fenced} with it.");
         (fenced - plain).ShouldBeLessThanOrEqualTo(MaxFenceBytes);
     }
 
-    // Takes the minimum of many runs, because the first ones also compile the query and fill caches.
+    // Takes the median of many runs, because the first ones also compile the query and fill caches.
     private static async Task<long> MeasureAllocationsAsync(ServiceProvider application)
     {
-        var least = long.MaxValue;
+        List<long> samples = [];
         for (var run = 0; run < Runs; run++)
-            least = Math.Min(least, await AllocationMeter.MeasureAsync(() => SendAsync(application, Handler.Registration)));
-        return least;
+            samples.Add(await AllocationMeter.MeasureAsync(() => SendAsync(application, Handler.Registration)));
+        return samples.Order().ElementAt(Runs / 2);
     }
 
     private static async Task SendAsync(ServiceProvider application, Handler handler)
@@ -119,6 +121,15 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
         await db.SaveChangesAsync();
         if (transaction is not null)
             await transaction.CommitAsync();
+    }
+
+    private TcpProxy StartProxy(out TestDatabase proxied)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(Database.ConnectionString);
+        var proxy = TcpProxy.Start(settings.Port);
+        settings.Port = proxy.Port;
+        proxied = Database with { ConnectionString = settings.ConnectionString };
+        return proxy;
     }
 
     private ServiceProvider BuildApplication(TestDatabase database, bool hasFence)
