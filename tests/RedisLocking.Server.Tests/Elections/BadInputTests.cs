@@ -54,7 +54,9 @@ public sealed class BadInputTests
             response["detail"].ShouldBe("A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.");
         }
 
-        (await service.Http.PostAsync("/v1/elections/other", new { value = new string('x', 500_000) })).Status.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
+        // The server closes the connection after its response, which would fail an upload that is still in progress.
+        var oversized = CreateJsonContent($$"""{"value": "{{new string('x', 500_000)}}"}""");
+        (await service.Http.PostAsync("/v1/elections/other", oversized, ("Expect", "100-continue"))).Status.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
     }
 
     [Theory]
