@@ -27,6 +27,9 @@ internal sealed partial class InMemoryLockTable : ILeaseTable
 
     public required FlowRules Rules { get; init; }
 
+    /// <summary>Gets or sets the callback that runs on a caller's thread after the caller has been queued for a held lock. It must not throw.</summary>
+    public Action<LockName>? OnQueued { get; set; }
+
     public TimeProvider Time => _leases.Time;
 
     public void ShareTokenCounter() => _leases.ShareTokenCounter();
@@ -42,7 +45,11 @@ internal sealed partial class InMemoryLockTable : ILeaseTable
     public LockAttempt? AcquireOrEnqueue(LockName name, LockRequest request, LeaseTerms terms, out LockWaiter? waiter)
     {
         var attempt = AcquireCore(name, request, terms, enqueue: true, out waiter);
-        return waiter is null ? attempt : null;
+        if (waiter is null)
+            return attempt;
+
+        OnQueued?.Invoke(name);
+        return null;
     }
 
     /// <summary>Waits until a queued waiter acquires the lock, times out, is canceled, or fails.</summary>

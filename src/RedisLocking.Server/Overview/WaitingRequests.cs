@@ -27,6 +27,10 @@ internal sealed class WaitingRequests
             _isRedis = true;
             redisLocks.OnQueued = MarkBlocked;
         }
+        else if (locks is InMemoryLockProvider inMemoryLocks)
+        {
+            inMemoryLocks.OnQueued = MarkBlocked;
+        }
     }
 
     /// <summary>Tracks a request while it tries to acquire a lock.</summary>
@@ -40,12 +44,7 @@ internal sealed class WaitingRequests
         var (list, node) = Add(name, new Request(form, owner, _time.GetUtcNow()));
         try
         {
-            var attempt = acquire();
-
-            // The in-memory provider grants a free lock synchronously.
-            if (!_isRedis && !attempt.IsCompleted)
-                MarkBlocked(name);
-            var handle = await attempt;
+            var handle = await acquire();
             return new WaitResult(handle, GetWait(isBlocked: handle is null || list.IsBlocked), IsCanceled: false);
         }
         catch (OperationCanceledException)
