@@ -36,6 +36,23 @@ public sealed class HandOffTests(RedisServerFixture redis)
         lease.ThrowIfLost();
     }
 
+    // The message can overtake the reply to the join, which is then ignored.
+    [Fact]
+    public async Task Handoff_message_reports_that_the_process_was_queued()
+    {
+        await using var a = await OpenAsync();
+        await using var b = await Peer.OpenAsync(Server, _prefix, time: new ManualTime());
+        var (holder, waiting) = await HoldWithWaiterAsync(a, b.Locks);
+        await b.UntilJoinedAsync();
+        LockName? queuedFor = null;
+        b.Locks.OnQueued = name => queuedFor = name;
+
+        await holder.DisposeAsync();
+
+        await using var lease = await waiting.WithTestTimeout();
+        queuedFor.ShouldBe(lease.Name);
+    }
+
     [Fact]
     public async Task Handoff_window_is_one_second_by_default()
     {

@@ -184,16 +184,19 @@ internal partial class LockCoordinator : IWakeable
             _kind.OnPermitCountMismatch(Name);
         var hasJoinedQueue = joinsQueue && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
         if (hasJoinedQueue)
-        {
             Host.Metrics.RecordQueueLength(Kind, LockResults.Remote, reply.WaitersAhead);
-            Host.OnQueued?.Invoke(Name);
-        }
     }
 
     private Step ApplyPollReply_NeedsGate(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
     {
         _queueEntry!.OnReplied(sentAt);
         _queueEntry.Join = JoinState.Sent;
+
+        // A handoff also proves that the ID was queued, and its message can overtake the reply to the join.
+        var wasQueued = _queueEntry.HasHandoff || reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
+        if (wasQueued)
+            Host.OnQueued?.Invoke(Name);
+
         switch (reply.Status)
         {
             case AcquireStatus.Granted:
