@@ -150,8 +150,9 @@ internal static class LockService
     {
         services.AddLockObserver<EventFeed>();
         services.AddLockObserver<EventHistory>();
-        services.AddLockObserver<ContentionTable>();
         services.AddLockObserver<LockIndex>();
+        services.AddSingleton<ContentionTable>();
+        services.AddSingleton<ILockMessageObserver>(provider => provider.GetRequiredService<ContentionTable>());
         services.AddSingleton<LockEvents>();
         services.AddSingleton<LossDetector>();
         services.AddHostedService<LossCounter>();

@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Contention;
 /// another caller held the lock. The statistics cover the current five-minute period and the previous one, which are the last five to ten minutes unless this
 /// instance started more recently.
 /// </summary>
-internal sealed class ContentionTable(TimeProvider time) : ILockObserver
+internal sealed class ContentionTable(TimeProvider time) : ILockMessageObserver
 {
     /// <summary>The maximum number of contended locks in one period. Other locks have a separate limit of the same size, so they never displace one.</summary>
     public const int MaxLocks = 10_000;

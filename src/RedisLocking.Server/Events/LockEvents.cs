@@ -10,10 +10,13 @@ internal sealed class LockEvents
 {
     private readonly LeaseEventMerger _merger;
     private readonly IReplicas _replicas;
+    private readonly ILockMessageObserver _messageObserver;
     private readonly LossDetector _lossDetector;
     private readonly HoldTimeRecorder _holdTimes;
 
-    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lossDetector, LockMetrics metrics, TimeProvider time)
+    public LockEvents(
+        IReplicas replicas, IEnumerable<ILockObserver> observers, ILockMessageObserver messageObserver, LossDetector lossDetector, LockMetrics metrics,
+        TimeProvider time)
     {
         ILockObserver[] observerArray = [.. observers];
         var output = new InferredEndBuffer(time, lockEvent =>
@@ -23,6 +26,7 @@ internal sealed class LockEvents
         });
         _merger = new LeaseEventMerger(new KnownLeaseIndex(metrics), lossDetector, output);
         _replicas = replicas;
+        _messageObserver = messageObserver;
         _lossDetector = lossDetector;
         _holdTimes = new HoldTimeRecorder(metrics);
         replicas.OnReceived = Apply;
@@ -69,6 +73,7 @@ internal sealed class LockEvents
             _lossDetector.RecordForcedRelease(lockEvent.Name);
         }
 
+        _messageObserver.Observe(lockEvent);
         _merger.Apply(lockEvent);
     }
 }

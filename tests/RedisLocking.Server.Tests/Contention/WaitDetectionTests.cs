@@ -29,8 +29,7 @@ public sealed class WaitDetectionTests(RedisServerFixture redis)
         await service.Http.DeleteAsync(first.Lease);
         await second;
 
-        // The event of a handoff can be delayed until the release is reported.
-        await Eventually.BecomesTrueAsync(async () => await GetContendedCountAsync(service) == 1, "the lock is listed with its completed wait");
+        (await GetContendedCountAsync(service)).ShouldBe(1);
     }
 
     [Theory]
