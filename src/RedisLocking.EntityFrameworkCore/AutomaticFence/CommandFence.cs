@@ -71,8 +71,9 @@ internal sealed class CommandFence(
         if (!involvesLock)
         {
             // The other facts are expensive, and have no effect without a lock. Only track the snapshot, because the transaction might get a lock later.
-            if (transaction is { HasSnapshot: false } && checker.Rows.UsesSnapshots(transaction) && GetEffect(command, facts) != SqlEffect.Setting)
-                transaction.OnSnapshotCreated();
+            var awaitsSnapshot = transaction is { HasSnapshot: false } && checker.TransactionControl.UsesSnapshots(transaction);
+            if (awaitsSnapshot && GetEffect(command, facts) != SqlEffect.Setting)
+                transaction!.OnSnapshotCreated();
             return (facts, locks);
         }
 
@@ -223,7 +224,7 @@ internal sealed class CommandFence(
         if (!isFenced)
             return;
 
-        var isOpen = await checker.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
+        var isOpen = await checker.TransactionControl.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
         if (isOpen)
             return;
 

@@ -42,7 +42,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     /// <summary>Returns the exception to throw if a command has failed because it wrote in a transaction that the fence has made read-only.</summary>
     public LockLostException? FindRejection(DbCommand command, Exception failure)
     {
-        var isReadOnlyError = failure is DbException { SqlState: FenceRows.ReadOnlyTransaction };
+        var isReadOnlyError = failure is DbException { SqlState: TransactionControl.ReadOnlyTransaction };
         return isReadOnlyError && IsOpenFor(command) ? _current!.WriteRejection : null;
     }
 
@@ -64,7 +64,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
             if (hidden.MayBeEndedByCommand && !hasFailed)
             {
                 // If the raw SQL has committed or rolled back the transaction, its later statements ran without the locks on the fence rows.
-                var isOpen = await checker.Rows.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
+                var isOpen = await checker.TransactionControl.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
                 if (!isOpen)
                     checker.Warnings.OnUnguardedSql();
             }
@@ -143,7 +143,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
             {
                 // A raw query can call a function that writes. In a read-only transaction, the database rejects that.
                 var session = hidden.Guarded.FindSession(connection.DbConnection)!;
-                await checker.Rows.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
+                await checker.TransactionControl.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
                 var superseded = hidden.Guarded.Locks.First(held => !hidden.Guarded.HasLockedRow(held));
                 hidden.OnMadeReadOnly(checker.Rows.CreateRejection(superseded));
             }

@@ -57,7 +57,7 @@ internal sealed class TransactionTracker(IRelationalConnection connection, Fence
 
         if (facts.Effect == SqlEffect.Setting)
             transaction.OnSettingChanged();
-        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase && checker.Rows.UsesSnapshots(transaction))
+        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase && checker.TransactionControl.UsesSnapshots(transaction))
             transaction.OnSnapshotCreated();
     }
 

@@ -152,7 +152,7 @@ internal sealed class FencedContext(ContextState state, ContextFence fence)
         try
         {
             if (hasOpened && ApplicationTransactions.Ambient is not null)
-                await fence.Checker.Rows.StartScopeTransactionAsync(cancellationToken).ConfigureAwait(false);
+                await fence.Checker.TransactionControl.StartScopeTransactionAsync(cancellationToken).ConfigureAwait(false);
             await action(cancellationToken).ConfigureAwait(false);
         }
         finally

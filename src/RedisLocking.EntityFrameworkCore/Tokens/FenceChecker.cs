@@ -29,6 +29,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
 
     public FenceRows Rows => field ??= new FenceRows(connection);
 
+    public TransactionControl TransactionControl => field ??= new TransactionControl(connection);
+
     public KnownRows KnownRows { get; } = new(connection);
 
     public SchemaTracker Schema => field ??= new SchemaTracker(KnownRows, interceptors);
@@ -83,7 +85,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         {
             return await CheckInBatchesAsync(locks, comparison, session, check, cancellationToken).ConfigureAwait(false);
         }
-        catch (DbException failure) when (FenceRows.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
+        catch (DbException failure) when (TransactionControl.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
         {
             // Skipping is safe, because if the application's command writes, it fails with the same error.
             return MarkSkipped(comparison.Attempted, check, SkipReason.ReadOnly);
@@ -98,7 +100,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         {
             return MarkSkipped(comparison.Attempted, check, SkipReason.MissingTable);
         }
-        catch (ArgumentException failure) when (transactionSession is not null && Rows.IsImplicitCommit(failure))
+        catch (ArgumentException failure) when (transactionSession is not null && TransactionControl.IsImplicitCommit(failure))
         {
             // There is no transaction in which the rows could be locked, so only check the tokens.
             var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transactionSession.Transaction };
@@ -109,7 +111,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
             // Abort the transaction, because the application might catch the exception and commit anyway.
             check.Transaction!.OnRejected(rejection);
             await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
-            await Rows.AbortAsync(transactionSession).ConfigureAwait(false);
+            await TransactionControl.AbortAsync(transactionSession).ConfigureAwait(false);
             throw;
         }
         finally
@@ -135,7 +137,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
     private bool BecameReadOnlyAfterWrite(RowCheck check, DbException failure)
     {
         var isCommitOfWrite = check.IsCommitNext && check.Effect.Writes();
-        return isCommitOfWrite && !_hasSkippedCheck && failure.SqlState == FenceRows.ReadOnlyTransaction;
+        return isCommitOfWrite && !_hasSkippedCheck && failure.SqlState == TransactionControl.ReadOnlyTransaction;
     }
 
     private async Task<CheckResult> CheckInBatchesAsync(

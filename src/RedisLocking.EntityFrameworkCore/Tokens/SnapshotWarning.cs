@@ -25,7 +25,7 @@ internal sealed class SnapshotWarning(FenceChecker checker)
         if (running is null)
             return;
 
-        var precedesToken = enlistment == LockEnlistment.Added ? transaction.HasSnapshot : checker.Rows.CreatesSnapshotBeforeLocking(transaction);
+        var precedesToken = enlistment == LockEnlistment.Added ? transaction.HasSnapshot : checker.TransactionControl.CreatesSnapshotBeforeLocking(transaction);
         if (!precedesToken)
             return;
 
