@@ -59,9 +59,17 @@ public sealed class ReconnectRenewalTests
         // Simulate a promoted server that lacks the lock. The client detects the failover when a command is redirected.
         (await primary.CliAsync("DEL", "locks:{import}")).Number.ShouldBe(1);
         await cluster.SwitchOverAsync(primary);
-        await client.GetDatabase().StringSetAsync("{import}:redirected", "value");
 
-        await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the lease is lost");
+        // For five seconds after it connects, the oldest supported client follows a redirect without refreshing the roles, and rejects a redirected
+        // write. It's redirected only once for each slot, so each read has a new key.
+        var keyNumber = 0;
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await client.GetDatabase().StringGetAsync($"redirected:{keyNumber++}");
+                return lease.Lost.IsCancellationRequested;
+            },
+            "the lease is lost");
         failures.ShouldBe(0);
     }
 }
