@@ -38,7 +38,9 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
     public async Task Request_takes_a_fixed_number_of_database_round_trips(Handler handler, int roundTrips)
     {
         await using var proxy = StartProxy(out var database);
-        var application = BuildApplication(database, hasFence: true);
+
+        // With the system clock, a slow statement would start the query for a paused holder, which also passes through the proxy.
+        var application = BuildApplication(database, hasFence: true, new ManualTime(DateTimeOffset.UtcNow));
         await SendAsync(application, handler);
         var before = proxy.RoundTrips;
 
@@ -132,9 +134,9 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
         return proxy;
     }
 
-    private ServiceProvider BuildApplication(TestDatabase database, bool hasFence)
+    private ServiceProvider BuildApplication(TestDatabase database, bool hasFence, TimeProvider? time = null)
     {
-        var services = new ServiceCollection().AddLogging().AddTestLocking().AddDbContext<ShopDb>(database.Configure);
+        var services = new ServiceCollection().AddLogging().AddSingleton(time ?? TimeProvider.System).AddTestLocking().AddDbContext<ShopDb>(database.Configure);
         return Build(hasFence ? services.AddFence<ShopDb>() : services);
     }
 

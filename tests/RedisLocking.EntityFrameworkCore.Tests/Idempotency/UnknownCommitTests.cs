@@ -134,7 +134,8 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
     [Fact]
     public async Task Observing_a_successful_request_adds_no_round_trip_to_the_database()
     {
-        var (app, proxy) = await StartBehindProxyAsync();
+        // With the system clock, a slow statement would start the query for a paused holder, which also passes through the proxy.
+        var (app, proxy) = await StartBehindProxyAsync(new ManualTime(DateTimeOffset.UtcNow));
         await CountRoundTripsAsync(key: null);
 
         var withoutKey = await CountRoundTripsAsync(key: null);
@@ -166,12 +167,12 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
         await TestDatabase.ExecuteScalarAsync(db, sql);
     }
 
-    private async Task<(RetryApp App, TcpProxy Proxy)> StartBehindProxyAsync()
+    private async Task<(RetryApp App, TcpProxy Proxy)> StartBehindProxyAsync(TimeProvider? time = null)
     {
         var connection = new NpgsqlConnectionStringBuilder(Database.ConnectionString) { Pooling = false };
         var proxy = DisposeAfterTest(TcpProxy.Start(connection.Port));
         connection.Port = proxy.Port;
         var database = Database with { ConnectionString = connection.ConnectionString };
-        return (DisposeAfterTest(await RetryApp.StartAsync(database.Configure)), proxy);
+        return (DisposeAfterTest(await RetryApp.StartAsync(database.Configure, time: time)), proxy);
     }
 }
