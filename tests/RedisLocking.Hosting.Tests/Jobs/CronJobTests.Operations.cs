@@ -14,7 +14,7 @@ public sealed partial class CronJobTests
     {
         var time = new SleepDetectingClock(_time);
         await using var server = await CronServer.StartAsync(_locks, time, "1 0 * * *", FailTwice, options => options.MaxAttempts = 1);
-        await _time.UntilArmedAsync();
+        await time.Asleep.WithTestTimeout();
         _time.Advance(TimeUntilFirstMinute);
 
         for (var attempts = 1; attempts <= 2; attempts++)
