@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Server.Overview;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -51,7 +52,11 @@ internal sealed class DashboardService : IAsyncDisposable
     public static async Task<DashboardService> StartWithEndlessCooldownAsync(string connectionString, params string[] settings)
     {
         string[] allSettings = [$"Redis:ConnectionString={connectionString}", .. TestService.LongDeadlines, .. settings];
-        return new(await TestService.StartAsync("Development", allSettings, EndlessCooldownClock.Register), key: null);
+        var service = await TestService.StartAsync("Development", allSettings, EndlessCooldownClock.Register);
+
+        // A page that joined the startup poll would never list the locks that the test acquires during that poll.
+        await service.Services.GetRequiredService<LockSurvey>().PollAsync();
+        return new(service, key: null);
     }
 
     /// <summary>Starts a service on a Cluster without API keys.</summary>
