@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
 using RedisLocking.EntityFrameworkCore.Tests.Oracle;
 using RedisLocking.TestSupport;
@@ -141,8 +142,12 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
 
     private ServiceProvider BuildApplication(TestDatabase database, bool hasFence, TimeProvider? time = null)
     {
-        var services = new ServiceCollection().AddLogging().AddSingleton(time ?? TimeProvider.System).AddTestLocking().AddDbContext<ShopDb>(database.Configure);
+        var services = new ServiceCollection().AddLogging().AddSingleton(time ?? TimeProvider.System).AddTestLocking().AddDbContext<ShopDb>(Configure);
         return Build(hasFence ? services.AddFence<ShopDb>() : services);
+
+        // No other PostgreSQL test uses this option, so EF Core creates separate internal services, whose state the other tests can't change.
+        void Configure(DbContextOptionsBuilder options) =>
+            database.Configure(options.ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.RedundantAddServicesCallWarning)));
     }
 
     [Locked("register:{Id}")]
