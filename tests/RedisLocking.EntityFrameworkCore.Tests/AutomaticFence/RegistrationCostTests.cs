@@ -90,21 +90,17 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
         var plain = await MeasureAllocationsAsync(BuildApplication(database, hasFence: false));
         var fenced = await MeasureAllocationsAsync(BuildApplication(database, hasFence: true));
 
-        TestContext.Current.TestOutputHelper!.WriteLine($"Bytes without the fence: {string.Join(' ', plain)}");
-        TestContext.Current.TestOutputHelper!.WriteLine($"Bytes with the fence: {string.Join(' ', fenced)}");
-
-        // A fenced run can also pay for resizing a process-wide table. The baseline is a median, because a paused run finds its replies waiting.
-        var baseline = plain.Order().ElementAt(Runs / 2);
-        (fenced.Min() - baseline).ShouldBeLessThanOrEqualTo(MaxFenceBytes);
+        TestContext.Current.TestOutputHelper!.WriteLine($"{plain} bytes without the fence, {fenced} with it.");
+        (fenced - plain).ShouldBeLessThanOrEqualTo(MaxFenceBytes);
     }
 
-    // Measures many runs, because the first ones also compile the query and fill caches.
-    private static async Task<List<long>> MeasureAllocationsAsync(ServiceProvider application)
+    // Takes the median of many runs, because the first ones also compile the query and fill caches.
+    private static async Task<long> MeasureAllocationsAsync(ServiceProvider application)
     {
         List<long> samples = [];
         for (var run = 0; run < Runs; run++)
             samples.Add(await AllocationMeter.MeasureAsync(() => SendAsync(application, Handler.Registration)));
-        return samples;
+        return samples.Order().ElementAt(Runs / 2);
     }
 
     private static async Task SendAsync(ServiceProvider application, Handler handler)
