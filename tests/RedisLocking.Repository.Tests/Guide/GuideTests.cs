@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
 using RedisLocking.Repository.Tests.Docs;
 using RedisLocking.Repository.Tests.Packages;
 
@@ -35,6 +37,19 @@ public sealed class GuideTests
 
         QuickStart.Readme.ShouldContain($"`{line}`", Case.Sensitive);
         QuickStart.Program.ShouldContain(line, Case.Sensitive);
+    }
+
+    [Theory]
+    [InlineData("README.md", ".NET SDK, version {0} or later")]
+    [InlineData("README.md", "ASP.NET Core {0} runtime")]
+    [InlineData("README.md", "Distributed locks for .NET {0} ")]
+    [InlineData("docs/getting-started.md", ".NET SDK (version {0} or later)")]
+    public void Page_requires_the_dotnet_version_of_global_json(string page, string requirement)
+    {
+        var sdkVersion = JsonNode.Parse(RepositoryFiles.Read("global.json"))!["sdk"]!["version"]!.GetValue<string>();
+        var expected = string.Format(CultureInfo.InvariantCulture, requirement, Version.Parse(sdkVersion).Major);
+
+        RepositoryFiles.Read(page).ShouldContain(expected, Case.Sensitive);
     }
 
     [Fact]
