@@ -20,7 +20,7 @@ RUN dotnet publish src/RedisLocking.Server --configuration Release --output /app
 RUN mkdir -p /usr/share/zoneinfo
 
 FROM ${RUNTIME_IMAGE}
-ARG VERSION=0.15.0
+ARG VERSION=0.16.0
 ARG REVISION=
 LABEL org.opencontainers.image.title="redis-locking-server" \
       org.opencontainers.image.description="An HTTP service for distributed locks with fencing tokens, backed by Redis." \
