@@ -4,7 +4,7 @@
 
 chart=charts/redis-locking
 # The commits of the oldest and the newest release.
-releases=(16d1cf9 dbdcf871)
+releases=(16d1cf9 78800aae)
 release='' passed=0 failed=0 failures=''
 titles=() processes=()
 at_a_time=3
