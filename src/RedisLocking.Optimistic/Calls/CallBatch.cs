@@ -19,7 +19,7 @@ internal sealed class CallBatch
     private readonly List<StoreCall> _calls;
     private int _argumentBytes;
 
-    public CallBatch(StoreCall first, RedisScript script)
+    public CallBatch(StoreCall first, ServerScript script)
     {
         _calls = [first];
         _argumentBytes = first.Arguments.Length;
@@ -29,7 +29,7 @@ internal sealed class CallBatch
     public CallKind Kind => _calls[0].Kind;
 
     /// <summary>Gets the script that executes the calls. It might be the variant that is allowed to access keys that it doesn't declare.</summary>
-    public RedisScript Script { get; }
+    public ServerScript Script { get; }
 
     public IReadOnlyList<StoreCall> Calls => _calls;
 

@@ -13,9 +13,9 @@ namespace RedisLocking.Optimistic.Calls;
 /// The maximum number of calls in a batch. With 32 calls, the cost of sending is small compared with the work. A larger batch would block
 /// Redis for too long.
 /// </param>
-internal sealed class CallKind(RedisScript script, bool hasRevision, bool writes, int maxCalls = 32)
+internal sealed class CallKind(ServerScript script, bool hasRevision, bool writes, int maxCalls = 32)
 {
-    public RedisScript Script => script;
+    public ServerScript Script => script;
 
     public bool HasRevision => hasRevision;
 

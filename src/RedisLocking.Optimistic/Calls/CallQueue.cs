@@ -10,7 +10,7 @@ namespace RedisLocking.Optimistic.Calls;
 /// <remarks>
 /// A queued call doesn't need a timer, because the batches in flight have earlier deadlines and free up capacity when they complete.
 /// </remarks>
-internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRunner runner, TimeSpan operationDeadline)
+internal sealed class CallQueue(ServerScript script, CallSender sender, ScriptRunner runner, TimeSpan operationDeadline)
 {
     // Two batches keep Redis busy while one reply is being processed. With more, the batches would be smaller and each call would cost
     // more.
@@ -23,7 +23,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
     private readonly Lock _gate = new();
     private readonly Queue<StoreCall> _queuedCalls = new();
     private readonly HashSet<CallBatch> _slowBatches = [];
-    private volatile RedisScript _script = script;
+    private volatile ServerScript _script = script;
     private int _inFlightCount;
 
     public void Send(StoreCall call)

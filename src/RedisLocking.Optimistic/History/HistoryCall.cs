@@ -26,5 +26,5 @@ internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, P
 
     public override byte[] Arguments { get; } = part.ToArray();
 
-    private static RedisScript Load(string file) => RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), file);
+    private static ServerScript Load(string file) => ServerScript.LoadFrom(Assembly.GetExecutingAssembly(), file);
 }

@@ -13,7 +13,7 @@ namespace RedisLocking.Optimistic.Listing;
 internal sealed class IndexBuildCall(IReadOnlyList<StoreKey> keys, int step, long buildId, bool isLast) : StoreCall(BuildKind, keys[0].Name)
 {
     private static readonly CallKind BuildKind = new(
-        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/build.lua"), hasRevision: true, writes: false, maxCalls: 1);
+        ServerScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/build.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 

@@ -16,7 +16,7 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey ra
     private const int MaxPageEntries = 250;
 
     private static readonly CallKind ListKind = new(
-        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
+        ServerScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [rangeKey];
 

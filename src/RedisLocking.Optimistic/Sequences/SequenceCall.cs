@@ -22,7 +22,7 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, 
     private const int Cycling = 1;
     private const int RangeNotSpecified = 2;
 
-    private static readonly RedisScript SequenceScript = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
+    private static readonly ServerScript SequenceScript = ServerScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
 
     public static readonly CallKind WriteKind = new(SequenceScript, hasRevision: false, writes: true);
 

@@ -17,7 +17,7 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
 
     // Load the script without the flag that allows access to undeclared keys. It needs such keys for an index, a history, a lifetime, a
     // sequence, or a session's lease. If the server rejects the access, the call is resent with the flag.
-    private static readonly RedisScript TransactScript = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
+    private static readonly ServerScript TransactScript = ServerScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
 
     private static readonly CallKind WriteKind = new(TransactScript, hasRevision: true, writes: true);
 

@@ -16,12 +16,12 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private const int MarkSlotCount = 16;
     private const int MarkSizeInBytes = 8;
 
-    private static readonly RedisScript WriteScript = Load("Idempotency/write.lua");
-    private static readonly RedisScript ReadScript = Load("Idempotency/read.lua");
-    private static readonly RedisScript WithdrawScript = Load("Idempotency/withdraw.lua");
-    private static readonly RedisScript ShortenScript = Load("Idempotency/shorten.lua");
-    private static readonly RedisScript MarkScript = Load("Idempotency/mark.lua");
-    private static readonly RedisScript MarkedScript = Load("Idempotency/marked.lua");
+    private static readonly ServerScript WriteScript = Load("Idempotency/write.lua");
+    private static readonly ServerScript ReadScript = Load("Idempotency/read.lua");
+    private static readonly ServerScript WithdrawScript = Load("Idempotency/withdraw.lua");
+    private static readonly ServerScript ShortenScript = Load("Idempotency/shorten.lua");
+    private static readonly ServerScript MarkScript = Load("Idempotency/mark.lua");
+    private static readonly ServerScript MarkedScript = Load("Idempotency/marked.lua");
 
     // Marks (see IIdempotencyRecords) are stored in sorted sets, which Redis encodes compactly only while they're small. Each key maps to one set at
     // each level, and its mark is added to the first of those sets that isn't full, or else to the last one. These are the numbers of sets per level in
@@ -107,7 +107,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         RunAsync(WriteScript, entry, [entry.StartValue, value, ToMilliseconds(ttl)], cancellationToken);
 
     /// <summary>Runs a script on the record and the withdrawal key of a request, and updates <see cref="RecordEntry.MayArriveLate"/>.</summary>
-    private async Task<RedisResult> RunAsync(RedisScript script, RecordEntry entry, RedisValue[] arguments, CancellationToken cancellationToken)
+    private async Task<RedisResult> RunAsync(ServerScript script, RecordEntry entry, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         // The record's key has no hash tag. Using it as the tag of the withdrawal key puts both in the same hash slot.
         var recordKey = GetRecordKey(entry.Key);
@@ -123,12 +123,12 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         }
     }
 
-    private async Task<RedisResult> RunAsync(RedisScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken) =>
+    private async Task<RedisResult> RunAsync(ServerScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken) =>
         await connection.Scripts.CreateCall(script, keys).RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     private string GetRecordKey(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
 
     private static long ToMilliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
-    private static RedisScript Load(string file) => RedisScript.LoadFrom(typeof(RedisIdempotencyRecords).Assembly, file);
+    private static ServerScript Load(string file) => ServerScript.LoadFrom(typeof(RedisIdempotencyRecords).Assembly, file);
 }

@@ -11,7 +11,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
 {
     private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
-    private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
+    private static readonly ServerScript Probe = ServerScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
     // Each service instance probes a random hash slot, so that the loss of one cluster shard doesn't make all instances unready.
     private readonly LockName _name = $"probe:{Guid.NewGuid():N}";

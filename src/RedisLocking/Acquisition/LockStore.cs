@@ -184,11 +184,11 @@ internal sealed class LockStore : ILockStore
     }
 
     /// <inheritdoc cref="ScriptRunner.RunIdempotentAsync"/>
-    public Task<RedisResult> RunIdempotentAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments) =>
+    public Task<RedisResult> RunIdempotentAsync(ServerScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments) =>
         _runner.RunIdempotentAsync(script, keys, arguments, NextDeadline);
 
     /// <summary>Runs a script at most once. Its keys are the lock, its queue and the fencing token counter.</summary>
-    public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
+    public Task<RedisResult> RunOnLockAsync(ServerScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
         _runner.RunAsync(script, isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)], arguments, deadline ?? NextDeadline);
 
     private RedisKey GetCounterKey(LockKeys keys, bool isCluster) => _runner.GetCounterKey(keys.Name, isCluster);

@@ -8,7 +8,7 @@ namespace RedisLocking.Deadlocks;
 /// <summary>Stores the long-wait reports of all providers in a single Redis key.</summary>
 internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    private static readonly RedisScript Script = RedisScript.Load("Deadlocks/report.lua");
+    private static readonly ServerScript Script = ServerScript.Load("Deadlocks/report.lua");
 
     /// <summary>Reads the waits of all providers.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>

@@ -24,8 +24,8 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     // The minimum time between two passes over the slots. Without it, resharding would cause continuous passes, because it keeps starting new hold-offs.
     private static readonly TimeSpan MinPassInterval = TimeSpan.FromSeconds(1);
 
-    private readonly RedisScript _firstUseScript = RedisScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
-    private readonly RedisScript _startScript = RedisScript.LoadGranting(duration, "HoldOffs/begin.lua");
+    private readonly ServerScript _firstUseScript = ServerScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
+    private readonly ServerScript _startScript = ServerScript.LoadGranting(duration, "HoldOffs/begin.lua");
     private readonly Lock _gate = new();
 
     /// <summary>
@@ -103,7 +103,7 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
         }
     }
 
-    private async Task<int> RunAsync(RedisScript script, int slot)
+    private async Task<int> RunAsync(ServerScript script, int slot)
     {
         var deadline = runner.Clock.Now + operationDeadline;
         var reply = await runner.RunAsync(script, GetKeys, arguments: [], deadline).ConfigureAwait(false);

@@ -17,11 +17,11 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 {
     private const int WriterIdBytes = 8;
 
-    private static readonly RedisScript BeginScript = RedisScript.Load("Idempotency/begin.lua");
-    private static readonly RedisScript StoreScript = RedisScript.Load("Idempotency/keep.lua");
-    private static readonly RedisScript FindScript = RedisScript.Load("Idempotency/find.lua");
+    private static readonly ServerScript BeginScript = ServerScript.Load("Idempotency/begin.lua");
+    private static readonly ServerScript StoreScript = ServerScript.Load("Idempotency/keep.lua");
+    private static readonly ServerScript FindScript = ServerScript.Load("Idempotency/find.lua");
 
-    private readonly RedisScript _acquireScript = LoadAcquire(holdOff);
+    private readonly ServerScript _acquireScript = LoadAcquire(holdOff);
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
     private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
 
@@ -80,13 +80,13 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
         }
     }
 
-    private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
+    private static ServerScript LoadAcquire(TimeSpan? holdOff) => ServerScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
 
     // The combined script acquires the mutex and starts the records in one call. It can't be used in a Cluster, where the records are in different hash
     // slots. It also requires a regular mutex of this provider without ShareHeld, because that option can return a lease that is already held.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
-    private ResentCall CreateCall(RedisScript script, LockName name)
+    private ResentCall CreateCall(ServerScript script, LockName name)
     {
         RedisKey[] keys = [runner.Keys.ForLock(name).Response];
         return new ResentCall(_resender, script, _ => keys) { Extender = RequestAcquisition.IsInProgress ? mutexes : null };

@@ -9,7 +9,7 @@ namespace RedisLocking.Idempotency;
 /// Represents the mutex of an idempotent request. To save a round trip, the script for its first acquire attempt also reads the request's idempotency
 /// records, and starts them if it acquires the lock. Waiting, recovery from a lost reply, renewal and release work as for any other mutex.
 /// </summary>
-internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquireScript, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
+internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, ServerScript acquireScript, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {
     // In the call to Idempotency/acquire.lua, these keys and arguments precede those of the records.
     private const int FixedKeyCount = 2;

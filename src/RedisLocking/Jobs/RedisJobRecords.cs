@@ -15,13 +15,13 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     /// <summary>The suffix that turns the key of a job's mutex into the key of its record.</summary>
     public const string KeySuffix = ":job";
 
-    private static readonly RedisScript ReadScript = RedisScript.Load("Jobs/read.lua");
-    private static readonly RedisScript ScheduleScript = RedisScript.Load("Jobs/schedule.lua");
-    private static readonly RedisScript BeginScript = RedisScript.Load("Jobs/begin.lua");
-    private static readonly RedisScript CompleteScript = RedisScript.Load("Jobs/complete.lua");
-    private static readonly RedisScript CancelScript = RedisScript.Load("Jobs/cancel.lua");
-    private static readonly RedisScript InspectScript = RedisScript.Load("Jobs/inspect.lua");
-    private static readonly RedisScript RetryScript = RedisScript.Load("Jobs/retry.lua");
+    private static readonly ServerScript ReadScript = ServerScript.Load("Jobs/read.lua");
+    private static readonly ServerScript ScheduleScript = ServerScript.Load("Jobs/schedule.lua");
+    private static readonly ServerScript BeginScript = ServerScript.Load("Jobs/begin.lua");
+    private static readonly ServerScript CompleteScript = ServerScript.Load("Jobs/complete.lua");
+    private static readonly ServerScript CancelScript = ServerScript.Load("Jobs/cancel.lua");
+    private static readonly ServerScript InspectScript = ServerScript.Load("Jobs/inspect.lua");
+    private static readonly ServerScript RetryScript = ServerScript.Load("Jobs/retry.lua");
     private static readonly RedisValue MaxAheadMilliseconds = LeaseClock.ToMilliseconds(Occurrences.MaxAhead);
     private static readonly RedisValue LifetimeMilliseconds = LeaseClock.ToMilliseconds(JobRecords.Lifetime);
 
@@ -155,7 +155,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     }
 
     private async Task<RedisValue[]> WriteAsync(
-        RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] extraArguments, CancellationToken cancellationToken)
+        ServerScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] extraArguments, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         RedisValue[] arguments =
@@ -167,7 +167,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         return reply;
     }
 
-    private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
+    private async Task<RedisResult> RunAsync(ServerScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         var key = runner.Keys.ForLock(name).Lock;
         try

@@ -19,7 +19,7 @@ namespace RedisLocking.MultiLocks;
 /// <param name="operationDeadline">The timeout of a call.</param>
 /// <param name="session">The key of the session, which the script checks, or null if the locks don't belong to a session.</param>
 internal sealed class MultiLockAcquirer(
-    RedisScript acquireScript, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
+    ServerScript acquireScript, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
 {
     private readonly RedisKey[] _sessionKeyOrEmpty = session is { } key ? [key] : [];
 

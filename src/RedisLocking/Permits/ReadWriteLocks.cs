@@ -16,11 +16,11 @@ namespace RedisLocking.Permits;
 internal sealed class ReadWriteLocks
 {
     private readonly LockStore _store;
-    private readonly RedisScript _downgrade;
+    private readonly ServerScript _downgrade;
     private readonly AcquisitionServices _services;
     private readonly LockTable _table;
 
-    public ReadWriteLocks(LockStore store, RedisScript downgrade, AcquisitionServices services, LockTable table)
+    public ReadWriteLocks(LockStore store, ServerScript downgrade, AcquisitionServices services, LockTable table)
     {
         _downgrade = downgrade;
         _store = store;

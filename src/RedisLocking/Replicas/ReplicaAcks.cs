@@ -17,7 +17,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private const int MaxGrantsPerRound = 256;
     private const CommandFlags OnThisPrimary = ScriptRunner.OnPrimary | CommandFlags.NoRedirect;
 
-    private static readonly RedisScript ConfirmScript = RedisScript.Load("Replicas/confirm.lua");
+    private static readonly ServerScript ConfirmScript = ServerScript.Load("Replicas/confirm.lua");
     private static readonly RedisValue KeyTtl = LeaseClock.ToMilliseconds(TimeSpan.FromMinutes(1));
 
     private readonly int _requiredReplicas;

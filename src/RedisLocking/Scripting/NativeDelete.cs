@@ -22,7 +22,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private static readonly Command[] KnownCommands = [new("DELEX", Condition: "IFEQ"), new("DELIFEQ", Condition: null)];
 
-    private static readonly RedisScript DeniedScript = RedisScript.Load("Scripting/denied.lua");
+    private static readonly ServerScript DeniedScript = ServerScript.Load("Scripting/denied.lua");
 
     private volatile Command? _command;
     private volatile bool _needsProbe = true;

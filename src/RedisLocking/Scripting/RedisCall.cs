@@ -13,7 +13,7 @@ internal sealed class RedisCall : GatedCall
     /// <param name="script">The script, or null for another command.</param>
     /// <param name="getKeys">Returns the keys, given whether the server is a Cluster. Null if the call selects its server in another way.</param>
     /// <param name="deadline">The deadline, on the clock of the runner.</param>
-    public RedisCall(RedisScript? script, Func<bool, RedisKey[]>? getKeys, TimeSpan deadline)
+    public RedisCall(ServerScript? script, Func<bool, RedisKey[]>? getKeys, TimeSpan deadline)
         : base(deadline)
     {
         _originalDeadline = deadline;
@@ -22,7 +22,7 @@ internal sealed class RedisCall : GatedCall
         Priority = script?.Priority ?? CallPriority.Normal;
     }
 
-    public RedisScript? Script { get; }
+    public ServerScript? Script { get; }
 
     public Func<bool, RedisKey[]>? GetKeys { get; }
 

@@ -21,7 +21,7 @@ internal static partial class RejectedCommand
         if (!location.Success)
             return null;
 
-        var script = RedisScript.Find(location.Groups["hash"].Value);
+        var script = ServerScript.Find(location.Groups["hash"].Value);
         if (script is null)
             return null;
 

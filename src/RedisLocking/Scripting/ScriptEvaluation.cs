@@ -8,7 +8,7 @@ namespace RedisLocking.Scripting;
 /// Represents one run of a script on a client. The script is identified by its hash, and its text is sent only if the server doesn't have it. That
 /// happens after a restart, a failover or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
 /// </summary>
-internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultiplexer client, RedisScript script, RedisKey[] keys, RedisValue[] arguments)
+internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultiplexer client, ServerScript script, RedisKey[] keys, RedisValue[] arguments)
 {
     /// <summary>Sends the script, and returns a task whose continuations never run on the reader thread.</summary>
     /// <inheritdoc cref="ReceiveAsync"/>

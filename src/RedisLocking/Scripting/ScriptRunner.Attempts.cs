@@ -116,7 +116,7 @@ internal sealed partial class ScriptRunner
     /// <param name="error">The exception of the last attempt.</param>
     /// <param name="script">The script whose files the message refers to, or null.</param>
     /// <param name="transientError">The transient error of a previous attempt, or null.</param>
-    private static StoreFailure CreateFailure(Exception error, RedisScript? script, string? transientError)
+    private static StoreFailure CreateFailure(Exception error, ServerScript? script, string? transientError)
     {
         // The last retry can have very little time left, and its timeout must not hide the error that caused the retry.
         var failure = ServerErrors.ToFailure(error, script);

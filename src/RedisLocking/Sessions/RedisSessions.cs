@@ -13,8 +13,8 @@ internal sealed class RedisSessions
     private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly AcquisitionServices _services;
-    private readonly RedisScript _sessionMultiLockScript;
-    private readonly RedisScript _plainMultiLockScript;
+    private readonly ServerScript _sessionMultiLockScript;
+    private readonly ServerScript _plainMultiLockScript;
     private volatile bool _closed;
 
     /// <summary>Initializes a new instance of the <see cref="RedisSessions"/> class.</summary>

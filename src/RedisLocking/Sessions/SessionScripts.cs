@@ -11,21 +11,21 @@ internal static class SessionScripts
 
     public static readonly LockScripts All = Load(holdOff: null);
 
-    private static readonly RedisScript DefaultMultiLockScript = LoadMultiLockScript(holdOff: null);
+    private static readonly ServerScript DefaultMultiLockScript = LoadMultiLockScript(holdOff: null);
 
     /// <summary>Returns the scripts for the specified restart hold-off.</summary>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
     /// <summary>Returns the script that acquires multiple locks in a session.</summary>
-    public static RedisScript GetMultiLockScript(TimeSpan? holdOff) => holdOff is null ? DefaultMultiLockScript : LoadMultiLockScript(holdOff);
+    public static ServerScript GetMultiLockScript(TimeSpan? holdOff) => holdOff is null ? DefaultMultiLockScript : LoadMultiLockScript(holdOff);
 
-    private static RedisScript LoadMultiLockScript(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "MultiLocks/acquire.lua", SessionCheckFile);
+    private static ServerScript LoadMultiLockScript(TimeSpan? holdOff) => ServerScript.LoadGranting(holdOff, "MultiLocks/acquire.lua", SessionCheckFile);
 
     private static LockScripts Load(TimeSpan? holdOff) => MutexScripts.For(holdOff) with
     {
-        Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", SessionCheckFile),
-        Poll = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", SessionCheckFile),
-        KeepAlive = RedisScript.Load("Mutexes/stay.lua", SessionCheckFile),
+        Acquire = ServerScript.LoadGranting(holdOff, "Mutexes/acquire.lua", SessionCheckFile),
+        Poll = ServerScript.LoadGranting(holdOff, "Mutexes/ask.lua", SessionCheckFile),
+        KeepAlive = ServerScript.Load("Mutexes/stay.lua", SessionCheckFile),
     };
 }

@@ -9,7 +9,7 @@ internal static class JoinedScripts
 {
     private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private static readonly Type ScriptType = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.RedisScript", throwOnError: true)!;
+    private static readonly Type ScriptType = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.ServerScript", throwOnError: true)!;
 
     /// <summary>Gets each script that the product declares, with and without a hold-off, and each file combined with only its dependencies.</summary>
     public static IReadOnlyList<(string Name, string Text)> All { get; } = Load();
@@ -38,7 +38,7 @@ internal static class JoinedScripts
         return [.. scripts.Select(DefineHoldOff).Distinct()];
     }
 
-    // Makes the type create its scripts, which adds them to RedisScript.ByHash. Methods are called with and without a hold-off.
+    // Makes the type create its scripts, which adds them to ServerScript.ByHash. Methods are called with and without a hold-off.
     private static void LoadDeclaredScripts(Type type)
     {
         if (type.GetFields(Statics).Any(field => HasScript(field.FieldType)))

@@ -64,7 +64,7 @@ internal static class LeftoverChecker
 
     // Skip runtime objects and the simulation itself. Also skip batches, because a few are pooled and retain their last arguments.
     private static bool IsExcluded(object value) =>
-        value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
+        value is ScriptBatch or ServerScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
             || value.GetType().Assembly == typeof(Run).Assembly;
 
     private static FieldInfo[] GetFields(Type type)

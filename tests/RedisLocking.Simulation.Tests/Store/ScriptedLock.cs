@@ -136,9 +136,9 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private Task<RedisResult> RunCommandAsync(params object[] words) => evaluate("return redis.call(unpack(ARGV))", [], ToWords(words));
 
-    private Task<RedisResult> RunLockScriptAsync(RedisScript script, params object[] arguments) =>
+    private Task<RedisResult> RunLockScriptAsync(ServerScript script, params object[] arguments) =>
         evaluate(script.Text, [_lock, _queue, _counter], ToWords(arguments));
 
-    private async Task<long> RunBatchScriptAsync(RedisScript script, string[] keys, params object[] arguments) =>
+    private async Task<long> RunBatchScriptAsync(ServerScript script, string[] keys, params object[] arguments) =>
         BinaryPrimitives.ReadInt64BigEndian((byte[])(await evaluate(script.Text, keys, ToWords(arguments)))!);
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <param name="Keys">The keys of the call.</param>
 /// <param name="Arguments">The arguments of the call.</param>
 /// <param name="HasText">Whether the call includes the script text rather than only its hash.</param>
-internal sealed record Call(RedisScript? Script, string[] Keys, string[] Arguments, bool HasText)
+internal sealed record Call(ServerScript? Script, string[] Keys, string[] Arguments, bool HasText)
 {
     public string Name => Script?.Name[..^".lua".Length] ?? "DELIFEQ";
 

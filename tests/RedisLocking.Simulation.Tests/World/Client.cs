@@ -44,7 +44,7 @@ internal sealed class Client
 
     private static string[] ToWords<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
 
-    private static RedisScript? FindScript(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
+    private static ServerScript? FindScript(byte[] hash) => ServerScript.Find(Convert.ToHexStringLower(hash));
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
     private static byte[] GetHash(string script) => SHA1.HashData(Encoding.UTF8.GetBytes(script));

@@ -16,7 +16,7 @@ internal sealed class Server : IKeyspaceHost
     private static readonly TimeSpan MinFailoverTime = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;
-    private readonly HashSet<RedisScript> _cachedScripts = [];
+    private readonly HashSet<ServerScript> _cachedScripts = [];
     private long _busyUntil;
     private bool _isCallerOlder;
     private int _runId = 1;

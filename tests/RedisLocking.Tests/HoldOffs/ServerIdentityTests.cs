@@ -68,7 +68,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         await using var connection = RedisConnection.Create(_redis.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
         var client = await runner.OpenAsync(clock.Now + ReplyTimeout);
-        var script = RedisScript.LoadGranting(HoldOffDuration, "Mutexes/acquire.lua");
+        var script = ServerScript.LoadGranting(HoldOffDuration, "Mutexes/acquire.lua");
 
         const int TtlMilliseconds = 60_000;
         const int TokenCount = 1;
@@ -123,7 +123,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         server.IsConnected.Returns(true);
         server.ExecuteAsync("INFO").ReturnsForAnyArgs(RedisResult.Create((RedisValue)info));
         var runner = new ScriptRunner(RedisConnection.FromClient(client, clock, NullLogger.Instance), new KeySpace("locks"), clock);
-        var script = RedisScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
+        var script = ServerScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
         await using var realClient = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
 
         var failure = await Should.ThrowAsync<StoreFailure>(() => runner.Identity.RunAsync(

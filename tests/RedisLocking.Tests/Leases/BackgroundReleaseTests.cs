@@ -19,7 +19,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     private const string Name = "order:42";
     private const string Key = "locks:{order:42}";
 
-    private static readonly RedisScript[] OvertakingScripts =
+    private static readonly ServerScript[] OvertakingScripts =
     [
         MutexScripts.Default.Acquire, PermitScripts.Default.Acquire, PermitScripts.Default.Poll,
         ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.ReadLeader, MultiLockScripts.Acquire,

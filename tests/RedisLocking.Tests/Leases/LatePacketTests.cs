@@ -88,5 +88,5 @@ public sealed class LatePacketTests : LostReplyTestBase
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }
 
-    private static string GetHash(RedisScript script) => Convert.ToHexStringLower(script.Hash);
+    private static string GetHash(ServerScript script) => Convert.ToHexStringLower(script.Hash);
 }

@@ -32,7 +32,7 @@ public sealed class ClockTests : IAsyncLifetime
         await using var connection = await _redis.ConnectAsync();
         var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-        var now = await connection.SendAsync("EVAL", RedisScript.Load("Scripting/clock.lua").Text + "\nreturn clock_ms()", "1", key);
+        var now = await connection.SendAsync("EVAL", ServerScript.Load("Scripting/clock.lua").Text + "\nreturn clock_ms()", "1", key);
 
         now.Number.ShouldBeInRange(before, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         (await Server.GetKeysAsync()).ShouldBeEmpty();
@@ -50,7 +50,7 @@ public sealed class ClockTests : IAsyncLifetime
             """;
         await using var connection = await _redis.ConnectAsync();
 
-        (await connection.SendAsync("EVAL", RedisScript.Load("Scripting/token.lua").Text + DeleteCounterBetweenTokens, "1", "locks:token:{0}"))
+        (await connection.SendAsync("EVAL", ServerScript.Load("Scripting/token.lua").Text + DeleteCounterBetweenTokens, "1", "locks:token:{0}"))
             .Number.ShouldBePositive();
     }
 

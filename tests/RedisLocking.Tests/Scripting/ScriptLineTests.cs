@@ -11,7 +11,7 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis]
 public sealed class ScriptLineTests
 {
-    private static readonly RedisScript ForceScript = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
+    private static readonly ServerScript ForceScript = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
 
     [Theory]
     // Redis 5 and 6

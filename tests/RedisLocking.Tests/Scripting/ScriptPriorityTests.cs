@@ -27,9 +27,9 @@ public sealed class ScriptPriorityTests
     [Fact]
     public void Results_and_quorum_releases_are_started_work()
     {
-        RedisScript[] scripts =
+        ServerScript[] scripts =
         [
-            RedisScript.Load("Idempotency/keep.lua"), RedisScript.Load("Jobs/complete.lua"), RedisScript.Load("Jobs/cancel.lua"),
+            ServerScript.Load("Idempotency/keep.lua"), ServerScript.Load("Jobs/complete.lua"), ServerScript.Load("Jobs/cancel.lua"),
             QuorumScripts.Release, QuorumScripts.MinHold,
         ];
 

@@ -12,7 +12,7 @@ internal sealed class Peer : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = TestTimeouts.ServerCall;
 
-    private static readonly RedisScript[] Scripts =
+    private static readonly ServerScript[] Scripts =
     [
         MutexScripts.Default.Acquire, MutexScripts.Default.Poll, MutexScripts.Default.Extend,
         MutexScripts.Default.Leave, MutexScripts.Default.Release, MutexScripts.Default.Renew,

@@ -17,7 +17,7 @@ namespace RedisLocking.Scripting;
 /// <param name="RunsInBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
 /// <param name="TakesLeader">Whether the keys of the leader values follow the locks and the queues.</param>
 internal sealed record BatchedScript(
-    RedisScript Script,
+    ServerScript Script,
     bool TakesToken,
     bool TakesQueue,
     int CommonArgumentCount,
@@ -68,7 +68,7 @@ internal sealed record BatchedScript(
     public RedisKey? Session { get; init; }
 
     /// <summary>Creates the description of a script that renews leases.</summary>
-    public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
+    public static BatchedScript ForRenewals(ServerScript renew, bool takesLeader = false) =>
         new(renew, TakesToken: false, TakesQueue: false, CommonArgumentCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds)
         {
             RunsInBackground = true,

@@ -17,7 +17,7 @@ namespace RedisLocking.Scripting;
 /// <param name="resender">Provides the connection and the timeouts.</param>
 /// <param name="script">The script.</param>
 /// <param name="getKeys">Returns the script's keys, given whether the server is a Cluster.</param>
-internal sealed class ResentCall(ScriptResender resender, RedisScript script, Func<bool, RedisKey[]> getKeys)
+internal sealed class ResentCall(ScriptResender resender, ServerScript script, Func<bool, RedisKey[]> getKeys)
 {
     // The total size of the arguments above which a call is large. Redis reads from a connection in chunks of this size.
     private const int MaxSmallCallBytes = 16 * 1024;

@@ -7,7 +7,7 @@ namespace RedisLocking.Scripting;
 internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDeadline)
 {
     // For each script whose text was sent, a task that completes at the next connection change. Until then, the server is assumed to have the script.
-    private readonly ConcurrentDictionary<RedisScript, Task> _knownUntil = new();
+    private readonly ConcurrentDictionary<ServerScript, Task> _knownUntil = new();
 
     public ScriptRunner Runner => runner;
 
@@ -23,7 +23,7 @@ internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDead
     /// Determines whether this is the first use of the script since the last connection change, and records the use. If it is, the call must include
     /// the script's text, because the server might not have the script. On a slow network, a NOSCRIPT error and a second round trip would take too long.
     /// </summary>
-    public bool TryMarkFirstUse(RedisScript script)
+    public bool TryMarkFirstUse(ServerScript script)
     {
         if (_knownUntil.TryGetValue(script, out var change) && !change.IsCompleted)
             return false;
@@ -32,5 +32,5 @@ internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDead
     }
 
     /// <summary>Creates a call without sending it.</summary>
-    public ResentCall CreateCall(RedisScript script, params RedisKey[] keys) => new(this, script, _ => keys);
+    public ResentCall CreateCall(ServerScript script, params RedisKey[] keys) => new(this, script, _ => keys);
 }

@@ -35,7 +35,7 @@ public sealed class FastPathTests(RedisServerFixture redis)
         for (var step = 0; step < 250; step++)
         {
             var call = history.Next();
-            var general = call.Script == "command" ? RunCommand : RedisScript.Load($"Permits/{call.Script}.lua").Text;
+            var general = call.Script == "command" ? RunCommand : ServerScript.Load($"Permits/{call.Script}.lua").Text;
             var withFastPath = call.Script switch
             {
                 "acquire" => PermitScripts.Default.Acquire.Text,
@@ -80,7 +80,7 @@ public sealed class FastPathTests(RedisServerFixture redis)
         Task RunAloneAsync(string file, string[] arguments, string[] batch)
         {
             string[] keys = [store.CounterKey, .. batch.Select(_ => $"{store.Keys.Lock}"), .. batch.Select(_ => $"{store.Keys.Queue}")];
-            return redis.Server.CliAsync(["EVAL", RedisScript.Load(file).Text, $"{keys.Length}", .. keys, .. arguments, .. batch]);
+            return redis.Server.CliAsync(["EVAL", ServerScript.Load(file).Text, $"{keys.Length}", .. keys, .. arguments, .. batch]);
         }
     }
 

@@ -9,12 +9,12 @@ using RedisLocking.Availability;
 namespace RedisLocking.Scripting;
 
 /// <summary>Represents a Lua script that is assembled from an embedded <see cref="ScriptFile"/> and its dependencies.</summary>
-internal sealed class RedisScript
+internal sealed class ServerScript
 {
-    private static readonly ConcurrentDictionary<string, RedisScript> ByHash = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, ServerScript> ByHash = new(StringComparer.Ordinal);
 
     // Each provider loads its scripts. Without this cache, assembling them would take most of the time needed to create a provider.
-    private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), RedisScript> Loaded = new();
+    private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), ServerScript> Loaded = new();
 
     // Dragonfly rejects access to undeclared keys (keys that aren't in KEYS) unless the script starts with this line. It runs such a flagged script
     // exclusively, blocking all other commands. Other servers treat the line as a comment.
@@ -23,13 +23,13 @@ internal sealed class RedisScript
     private readonly List<ScriptFile> _files;
 
     // Variants of this script, which are cached because assembling a script is expensive.
-    private RedisScript? _unflagged;
-    private RedisScript? _asDeleteIfEqual;
+    private ServerScript? _unflagged;
+    private ServerScript? _asDeleteIfEqual;
 
-    /// <summary>Initializes a new instance of the <see cref="RedisScript"/> class, and registers it for <see cref="Find"/>.</summary>
+    /// <summary>Initializes a new instance of the <see cref="ServerScript"/> class, and registers it for <see cref="Find"/>.</summary>
     /// <param name="files">The files in the order in which they run. The last one is the main file.</param>
     /// <param name="flagged">The value of <see cref="Flagged"/>. If it isn't null, this script omits the flag for undeclared keys.</param>
-    private RedisScript(List<ScriptFile> files, RedisScript? flagged = null)
+    private ServerScript(List<ScriptFile> files, ServerScript? flagged = null)
     {
         var needsFlag = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys);
         _files = needsFlag ? [UndeclaredKeysFlag, .. files] : files;
@@ -76,7 +76,7 @@ internal sealed class RedisScript
     /// <summary>
     /// Gets the script to send if a server rejects an undeclared key in this one. Null unless this script was created by <see cref="Unflagged"/>.
     /// </summary>
-    public RedisScript? Flagged { get; }
+    public ServerScript? Flagged { get; }
 
     /// <summary>
     /// Gets a value indicating whether the script does nothing but delete the lock when the lock's value is exactly the lease ID. In that case,
@@ -85,7 +85,7 @@ internal sealed class RedisScript
     public bool IsDeleteIfEqual { get; private init; }
 
     /// <summary>Returns the script with the specified hash, as it appears in Redis errors, or null if it isn't a script of this library.</summary>
-    public static RedisScript? Find(string hash) => ByHash.GetValueOrDefault(hash);
+    public static ServerScript? Find(string hash) => ByHash.GetValueOrDefault(hash);
 
     /// <summary>Returns the line with the specified one-based number, or an empty string if there's no such line.</summary>
     public string GetLine(int number) => Text.Split('\n').ElementAtOrDefault(number - 1) ?? "";
@@ -108,10 +108,10 @@ internal sealed class RedisScript
     /// Returns this script without the flag for undeclared keys, for frequent calls that rarely access one. If the server rejects such a key, the
     /// script must not leave partial changes, because it's sent again as <see cref="Flagged"/>.
     /// </summary>
-    public RedisScript Unflagged() => _unflagged ??= new(GetFilesWithoutFlag(), flagged: this);
+    public ServerScript Unflagged() => _unflagged ??= new(GetFilesWithoutFlag(), flagged: this);
 
     /// <summary>Returns a copy of this script for which <see cref="IsDeleteIfEqual"/> is true.</summary>
-    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new(GetFilesWithoutFlag(), Flagged) { IsDeleteIfEqual = true };
+    public ServerScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new(GetFilesWithoutFlag(), Flagged) { IsDeleteIfEqual = true };
 
     /// <summary>Determines whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
@@ -121,16 +121,16 @@ internal sealed class RedisScript
     /// Loads a script from this assembly. <paramref name="variants"/> lists files that are inserted before <paramref name="file"/>, to override one
     /// of the functions that it calls or to run an additional step.
     /// </summary>
-    public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => LoadGranting(holdOff: null, file, variants);
+    public static ServerScript Load(string file, params ReadOnlySpan<string> variants) => LoadGranting(holdOff: null, file, variants);
 
     /// <summary>Loads a script from another assembly.</summary>
-    public static RedisScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
+    public static ServerScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
 
     /// <summary>
     /// Loads a script that grants locks. If <paramref name="holdOff"/> isn't null, the script grants no locks for that long after the server was
     /// started, flushed or promoted.
     /// </summary>
-    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants)
+    public static ServerScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants)
     {
         var fileNames = string.Join(' ', [.. variants, file]);
         return Loaded.GetOrAdd((holdOff, fileNames), static key => Assemble(key.HoldOff, key.Files.Split(' ')));
@@ -142,14 +142,14 @@ internal sealed class RedisScript
     /// Without a hold-off, the flag for undeclared keys is omitted, because the script rarely accesses such a key, for example for a lease in a
     /// session.
     /// </remarks>
-    public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, params ReadOnlySpan<string> fastPathFiles) =>
+    public static ServerScript LoadWithFastPath(TimeSpan? holdOff, string file, params ReadOnlySpan<string> fastPathFiles) =>
         holdOff is null ? Load(file, fastPathFiles).Unflagged() : LoadGranting(holdOff, file);
 
     private List<ScriptFile> GetFilesWithoutFlag() => [.. _files.Where(file => file != UndeclaredKeysFlag)];
 
-    private static RedisScript Assemble(TimeSpan? holdOff, string[] files)
+    private static ServerScript Assemble(TimeSpan? holdOff, string[] files)
     {
-        var assembly = typeof(RedisScript).Assembly;
+        var assembly = typeof(ServerScript).Assembly;
         if (holdOff is not { } duration)
             return new(Resolve(assembly, files));
 
