@@ -97,7 +97,7 @@ install_missing_tools() {
 
   has_program micromamba || fail "A release requires Helm, and Python with pip and flit_core. Install them, or install micromamba." 69
   echo "== Installing Helm and Python in $tools"
-  micromamba create --yes --quiet --prefix "$tools" --override-channels --channel conda-forge kubernetes-helm=4 python=3.10 pip 'flit-core>=3.11,<5'
+  micromamba create --yes --quiet --prefix "$tools" --override-channels --channel conda-forge kubernetes-helm=4 python=3.11 pip 'flit-core>=3.11,<5'
   hash -r
 }
 

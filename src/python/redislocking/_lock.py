@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import sys
 import threading
 from collections.abc import Callable
 from types import TracebackType
@@ -78,14 +77,14 @@ class _Interruption:
         self._loop = asyncio.get_running_loop()
         self._task = asyncio.current_task()
         self._has_cancelled = False
-        if sys.version_info >= (3, 11) and self._task:
+        if self._task:
             self._earlier_requests = self._task.cancelling()
         lease._on_end(self._schedule)
 
     def end(self) -> bool:
         """Returns whether the loss, and nothing else, has cancelled the task."""
         task, self._task = self._task, None
-        if sys.version_info >= (3, 11) and task and self._has_cancelled:
+        if task and self._has_cancelled:
             return task.uncancel() <= self._earlier_requests
         return self._has_cancelled
 

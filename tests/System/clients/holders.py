@@ -78,6 +78,7 @@ class Holder:
         return int(line.split()[1])
 
     def has_begun(self) -> bool:
+        assert self._process.stdout
         return bool(select.select([self._process.stdout], [], [], 0)[0])
 
     def finish(self, last_step: str = "end") -> Outcome:
@@ -111,4 +112,5 @@ class Holder:
     def _read_line(self) -> str:
         assert self._process.stdout
         assert select.select([self._process.stdout], [], [], PATIENCE)[0], f"It printed nothing: {self.errors}"
-        return self._process.stdout.readline().decode()
+        line: bytes = self._process.stdout.readline()
+        return line.decode()

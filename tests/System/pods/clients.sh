@@ -4,7 +4,7 @@
 clients_image=redis-locking-test-clients:test
 
 build_clients() {
-  provide_base_images python:3.10-alpine
+  provide_base_images python:3.11-alpine
   tar --create --directory src/python redislocking --directory ../../tests/System/pods/clients . | docker build --quiet --tag $clients_image -
 }
 
