@@ -9,29 +9,20 @@ updates:
       nuget:
         update-types: [minor, patch]
     ignore:
-      # The version that a library references is the minimum for every application.
-      - dependency-name: Cronos
-      - dependency-name: DistributedLock.*
-      - dependency-name: Microsoft.EntityFrameworkCore*
-      - dependency-name: Microsoft.Extensions.*
-      - dependency-name: MongoDB.Driver
-      - dependency-name: RedLock.net
-      - dependency-name: StackExchange.Redis
-      # This is also a minimum, and later major versions have a different license.
+      # Later major versions require a commercial license.
+      - dependency-name: MassTransit
+        update-types: ["version-update:semver-major"]
       - dependency-name: MediatR
+        update-types: ["version-update:semver-major"]
       # A compiler can't load analyzers that reference a newer version of these packages.
-      - dependency-name: Microsoft.CodeAnalysis.Analyzers
       - dependency-name: Microsoft.CodeAnalysis.CSharp*
-      # These require a matching version of the ignored Microsoft packages.
-      - dependency-name: Microsoft.AspNetCore.*
-      - dependency-name: Microsoft.Data.Sqlite
+      # These share a property that has one value for EF Core 10 and one for EF Core 11.
+      - dependency-name: Microsoft.AspNetCore.Identity.EntityFrameworkCore
+      - dependency-name: Microsoft.EntityFrameworkCore*
       # The major version of an EF Core extension follows EF Core.
       - dependency-name: "*.EntityFrameworkCore*"
         update-types: ["version-update:semver-major"]
       - dependency-name: EFCore.*
-        update-types: ["version-update:semver-major"]
-      # Version 4 requires a different test runner.
-      - dependency-name: xunit.v3*
         update-types: ["version-update:semver-major"]
 
   - package-ecosystem: npm
@@ -47,6 +38,9 @@ updates:
     ignore:
       # The types match the oldest supported major version of Node.js.
       - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
+      # typescript-eslint and ts-json-schema-generator don't accept TypeScript 7, and openapi-typescript accepts only version 5.
+      - dependency-name: typescript
         update-types: ["version-update:semver-major"]
 
   - package-ecosystem: github-actions
