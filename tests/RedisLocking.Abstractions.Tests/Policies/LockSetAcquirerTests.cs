@@ -21,16 +21,16 @@ public sealed class LockSetAcquirerTests : IDisposable
     {
         var attempt = await CreateSet().TryAcquireAsync(["a"], default);
 
-        attempt.ConflictingName.ShouldBeNull();
-        attempt.Lease.ShouldNotBeNull().Name.ShouldBe("a");
-        attempt.Lease.Parts.ShouldBeEmpty();
-        (await CreateSet().TryAcquireAsync(["a"], default)).ShouldBe(new LockSetAttempt(null, "a"));
+        var lease = ShouldBeLease(attempt);
+        lease.Name.ShouldBe("a");
+        lease.Parts.ShouldBeEmpty();
+        (await CreateSet().TryAcquireAsync(["a"], default)).Value.ShouldBe(new LockSetConflict("a"));
     }
 
     [Fact]
     public async Task Lock_set_with_multiple_names_returns_a_multi_lock_lease_with_the_first_name()
     {
-        var lease = (await CreateSet().TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
+        var lease = ShouldBeLease(await CreateSet().TryAcquireAsync(BothNames, default));
 
         lease.Name.ShouldBe("b");
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
@@ -41,8 +41,8 @@ public sealed class LockSetAcquirerTests : IDisposable
     [Fact]
     public async Task Lock_set_acquires_a_duplicate_name_once()
     {
-        (await CreateSet().TryAcquireAsync(["a", "a"], default)).Lease.ShouldNotBeNull().Parts.ShouldBeEmpty();
-        (await CreateSet().TryAcquireAsync(["c", "b", "c"], default)).Lease.ShouldNotBeNull().Parts.Select(part => part.Name.Value).ShouldBe(["c", "b"]);
+        ShouldBeLease(await CreateSet().TryAcquireAsync(["a", "a"], default)).Parts.ShouldBeEmpty();
+        ShouldBeLease(await CreateSet().TryAcquireAsync(["c", "b", "c"], default)).Parts.Select(part => part.Name.Value).ShouldBe(["c", "b"]);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class LockSetAcquirerTests : IDisposable
 
         var attempt = await CreateSet().TryAcquireAsync(BothNames, default);
 
-        attempt.ShouldBe(new LockSetAttempt(null, "b"));
+        attempt.Value.ShouldBe(new LockSetConflict("b"));
         (await _locks.Mutex("a").TryAcquireAsync()).ShouldNotBeNull();
     }
 
@@ -66,7 +66,7 @@ public sealed class LockSetAcquirerTests : IDisposable
         waiting.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromSeconds(0.1));
 
-        (await waiting.WithTestTimeout()).ConflictingName.ShouldBe("b");
+        (await waiting.WithTestTimeout()).Value.ShouldBe(new LockSetConflict("b"));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class LockSetAcquirerTests : IDisposable
     public async Task Lock_set_lease_is_lost_when_the_MaxHold_of_the_policy_elapses()
     {
         var policy = new LockPolicy { MaxHold = TimeSpan.FromSeconds(5) };
-        var lease = (await CreateSet(policy).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
+        var lease = ShouldBeLease(await CreateSet(policy).TryAcquireAsync(BothNames, default));
         var lost = lease.Lost;
 
         _time.Advance(TimeSpan.FromSeconds(5));
@@ -97,24 +97,26 @@ public sealed class LockSetAcquirerTests : IDisposable
     [Fact]
     public async Task Lock_set_applies_the_mode_of_the_policy_to_each_lock()
     {
-        await using var readerOfBoth = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
-        await using var readerOfA = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
+        await using var readerOfBoth = ShouldBeLease(await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(BothNames, default));
+        await using var readerOfA = ShouldBeLease(await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default));
 
         readerOfA.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
         readerOfBoth.Parts.ShouldAllBe(part => part is IReadWriteLease);
-        (await CreateSet(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).ConflictingName.ShouldBe("b");
+        (await CreateSet(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).Value.ShouldBe(new LockSetConflict("b"));
     }
 
     [Fact]
     public async Task Lock_set_acquires_semaphores_if_the_policy_has_permits()
     {
         var twoPermits = new LockPolicy { Permits = 2 };
-        await using var first = (await CreateSet(twoPermits).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
-        await using var second = (await CreateSet(twoPermits).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
+        await using var first = ShouldBeLease(await CreateSet(twoPermits).TryAcquireAsync(["a"], default));
+        await using var second = ShouldBeLease(await CreateSet(twoPermits).TryAcquireAsync(BothNames, default));
 
-        (await CreateSet(twoPermits).TryAcquireAsync(["a"], default)).ConflictingName.ShouldBe("a");
-        (await CreateSet(twoPermits).TryAcquireAsync(["b"], default)).Lease.ShouldNotBeNull();
+        (await CreateSet(twoPermits).TryAcquireAsync(["a"], default)).Value.ShouldBe(new LockSetConflict("a"));
+        ShouldBeLease(await CreateSet(twoPermits).TryAcquireAsync(["b"], default));
     }
+
+    private static ILockLease ShouldBeLease(LockSetAttempt attempt) => attempt.Value.ShouldBeAssignableTo<ILockLease>().ShouldNotBeNull();
 
     private LockSetAcquirer CreateSet(LockPolicy? policy = null) => new(_locks, policy ?? new LockPolicy());
 }

@@ -33,11 +33,11 @@ internal sealed class LockSetAcquirer(ILockProvider locks, LockPolicy policy)
                 (isSingleAttempt: true, isBuiltIn: false) => await TryWithoutWaitAsync(target, cancellationToken).ConfigureAwait(false),
                 _ => await AcquireWithWaitAsync(target, cancellationToken).ConfigureAwait(false),
             };
-            return lease is null ? new LockSetAttempt(Lease: null, distinctNames[0]) : new LockSetAttempt(lease, ConflictingName: null);
+            return lease is null ? new LockSetConflict(distinctNames[0]) : new LockSetAttempt(lease);
         }
         catch (LockConflictException conflict)
         {
-            return new LockSetAttempt(Lease: null, conflict.Name, conflict as LockDeadlockException);
+            return new LockSetConflict(conflict.Name, conflict as LockDeadlockException);
         }
     }
 
@@ -86,5 +86,8 @@ internal sealed class LockSetAcquirer(ILockProvider locks, LockPolicy policy)
     };
 }
 
-/// <summary>The result of an acquire attempt: the lease of all locks, or the name of the lock that was still held at the timeout or deadlock.</summary>
-internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? ConflictingName, LockDeadlockException? Deadlock = null);
+/// <summary>The result of an acquire attempt: the lease of all locks, or the conflict.</summary>
+internal readonly union LockSetAttempt(ILockLease, LockSetConflict);
+
+/// <summary>Identifies the lock that was still held at the timeout or deadlock.</summary>
+internal sealed record LockSetConflict(LockName Name, LockDeadlockException? Deadlock = null);
