@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -17,8 +16,8 @@ internal static class UnionTypes
     // A handwritten union can declare its members in a nested interface with this name.
     private const string MemberProviderName = "IUnionMembers";
 
-    // The value is null for a type that isn't a union.
-    private static readonly ConcurrentDictionary<Type, Func<object, object?>?> CaseReaders = new();
+    // The value is null for a type that isn't a union. The keys are weak, so that the assembly of a plugin can be unloaded.
+    private static readonly ConditionalWeakTable<Type, Func<object, object?>?> CaseReaders = [];
 
     // The attribute is matched by name, because a library for an earlier version of .NET declares its own copy.
     public static bool IsUnion(Type type) =>
