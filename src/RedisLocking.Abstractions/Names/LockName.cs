@@ -12,7 +12,7 @@ namespace RedisLocking;
 /// To build a name from multiple values, use <see cref="Format"/>, which ensures that <c>x:y</c> + <c>z</c> and <c>x</c> + <c>y:z</c>
 /// produce different names.
 /// </remarks>
-public sealed class LockName : IEquatable<LockName>
+public sealed partial class LockName : IEquatable<LockName>
 {
     /// <summary>The maximum length of a name: 1,024 bytes of UTF-8.</summary>
     public const int MaxBytes = 1024;
@@ -40,19 +40,6 @@ public sealed class LockName : IEquatable<LockName>
 
     /// <summary>Gets the exact text of the name.</summary>
     public string Value { get; }
-
-    /// <summary>
-    /// Creates a name from an interpolated string, and escapes the inserted values (<c>:</c> becomes <c>%3A</c>).
-    /// Different lists of values therefore never produce the same name: <c>LockName.Format($"transfer:{from}:{to}")</c>.
-    /// </summary>
-    /// <param name="name">
-    /// The interpolated string. Its literal parts aren't changed. Adjacent values must be separated by one of <c>: / | , ; = &amp; # ?</c>,
-    /// because these characters never appear unescaped in a value.
-    /// </param>
-    /// <exception cref="ArgumentException">
-    /// A value is null, two values have no separator between them, or the name is empty or longer than 1,024 bytes.
-    /// </exception>
-    public static LockName Format(LockNameInterpolatedStringHandler name) => new(name.ToNameText());
 
     /// <summary>Converts a string to a lock name. See <see cref="LockName(string)"/>.</summary>
     /// <exception cref="ArgumentException">See <see cref="LockName(string)"/>.</exception>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using RedisLocking.Core.Unions;
 using RedisLocking.Names;
 
 namespace RedisLocking;
@@ -46,7 +47,7 @@ public readonly ref struct LockNameInterpolatedStringHandler
                 nameof(value));
         }
 
-        var text = value is IFormattable formattable ? formattable.ToString(format, CultureInfo.InvariantCulture) : value?.ToString();
+        var text = FormatValue(value, format);
         if (text is null)
         {
             var excerpt = Printable.Escape(_name.ToString(), Printable.MaxExcerptLength);
@@ -59,6 +60,18 @@ public readonly ref struct LockNameInterpolatedStringHandler
 
     // The builder is null in a default instance.
     internal string ToNameText() => _name?.ToString() ?? "";
+
+    private static string? FormatValue<T>(T value, string? format)
+    {
+        var text = value is IFormattable formattable ? formattable.ToString(format, CultureInfo.InvariantCulture) : value?.ToString();
+        if (value is null || text != value.GetType().ToString())
+            return text;
+
+        // The default ToString returns only the type name, so such a union is formatted as its case.
+        object boxed = value;
+        var unionCase = UnionTypes.Unwrap(boxed, stopAt: nested => nested != boxed.GetType());
+        return ReferenceEquals(unionCase, boxed) ? text : FormatValue(unionCase, format);
+    }
 
     // The handler is a readonly struct, so its mutable state must be in a separate object.
     private sealed class State
