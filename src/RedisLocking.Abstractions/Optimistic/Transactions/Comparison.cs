@@ -118,7 +118,7 @@ public sealed class Comparison
     {
         return new Comparison(ComparisonTarget.Json, key, @operator, operand: "", lease: null, SerializeOperand);
 
-        string SerializeOperand(JsonSerializerOptions options) => Encoding.UTF8.GetString(JsonValues.Write(key, value, options));
+        string SerializeOperand(JsonSerializerOptions options) => Encoding.UTF8.GetString(JsonValues.Serialize(key, value, options));
     }
 
     /// <summary>Returns a comparison that a store can execute, serializing the operand if necessary.</summary>

@@ -16,7 +16,16 @@ namespace RedisLocking.Optimistic;
 internal static class JsonValues
 {
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON, or wouldn't be read back whole.</exception>
+    /// <exception cref="InvalidOperationException">The type of the value uses <see cref="VersionAttribute"/> incorrectly.</exception>
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
+    {
+        VersionPropertyResolver.GetOrCreate(options.GetTypeInfo<T>()).ThrowIfVersionIsInCase(value);
+        return Serialize(key, value, options);
+    }
+
+    /// <summary>Returns the JSON that an entry with the value has, for a write or a comparison.</summary>
+    /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON, or wouldn't be read back whole.</exception>
+    public static byte[] Serialize<T>(string key, T value, JsonSerializerOptions options)
     {
         var resolver = VersionPropertyResolver.GetOrCreate(options.GetTypeInfo<T>());
         var versionProperty = resolver.Find(value);

@@ -38,6 +38,7 @@ internal sealed class LostMemberFinder(JsonSerializerOptions options)
         return (contract.Kind, original, copy) switch
         {
             (JsonTypeInfoKind.Object, _, _) => FindInObject(original, copy),
+            (JsonTypeInfoKind.Union, _, _) => FindInUnion(contract, original, copy),
             (JsonTypeInfoKind.Dictionary, IDictionary entries, IDictionary copies) => FindInDictionary(entries, copies, contract.ElementType!),
             (JsonTypeInfoKind.Enumerable, IEnumerable items, IEnumerable copies) => FindInSequence(items, copies, contract.ElementType!),
             _ => original.Equals(copy) || ToJson(original, contract.Type) == ToJson(copy, contract.Type) ? null : Itself,
@@ -107,6 +108,17 @@ internal sealed class LostMemberFinder(JsonSerializerOptions options)
             // The application reads this JSON as another type.
             return null;
         }
+    }
+
+    // The contract determines the declared case, whose members are the ones that are serialized.
+    private string? FindInUnion(JsonTypeInfo contract, object original, object copy)
+    {
+        var (caseType, originalCase) = contract.UnionDeconstructor!(original);
+        var (copiedType, copiedCase) = contract.UnionDeconstructor(copy);
+        if (originalCase is null && copiedCase is null)
+            return null;
+
+        return caseType is not null && caseType == copiedType ? Find(originalCase, copiedCase, caseType) : Itself;
     }
 
     private string? FindInObject(object original, object copy)

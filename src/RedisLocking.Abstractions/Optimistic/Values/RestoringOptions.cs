@@ -88,7 +88,7 @@ internal static class RestoringOptions
     {
         if (!storeOptions.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract))
             return false;
-        if (contract.Kind == JsonTypeInfoKind.None || contract.PolymorphismOptions is not null)
+        if (contract.Kind is JsonTypeInfoKind.None or JsonTypeInfoKind.Union || contract.PolymorphismOptions is not null)
             return true;
         if (contract.Kind == JsonTypeInfoKind.Object)
             return contract.CreateObject is not null || (!type.IsAbstract && contract.ConstructorAttributeProvider is not null);

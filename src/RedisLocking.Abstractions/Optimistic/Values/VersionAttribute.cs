@@ -15,6 +15,7 @@ namespace RedisLocking.Optimistic;
 /// The property and its accessors can be non-public, and the value can be passed as <see cref="object"/>, an interface or a
 /// base class. If the store can't get or set the property, the first use of the type throws <see cref="InvalidOperationException"/>.
 /// With Native AOT, the store can find only the properties in a source-generated JSON contract.
+/// The attribute can't be used in the case of a union, whose write throws the same exception.
 /// </para>
 /// <para>
 /// The property must be an instance property with a getter and a <c>set</c> or <c>init</c> accessor, and can have <c>[JsonIgnore]</c>. A

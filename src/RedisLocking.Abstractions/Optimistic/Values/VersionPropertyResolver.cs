@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
+using RedisLocking.Core.Unions;
 
 namespace RedisLocking.Optimistic;
 
@@ -21,6 +22,7 @@ internal sealed class VersionPropertyResolver
     private static readonly ConditionalWeakTable<JsonTypeInfo, VersionPropertyResolver> Resolvers = [];
 
     private readonly ConditionalWeakTable<Type, VersionProperty?> _byRuntimeType = [];
+    private readonly ConditionalWeakTable<Type, Type?> _versionedCases = [];
     private readonly JsonTypeInfo _contract;
     private readonly JsonPropertyInfo? _declaredProperty;
 
@@ -44,6 +46,37 @@ internal sealed class VersionPropertyResolver
     /// <exception cref="InvalidOperationException">The type of the value uses the attribute incorrectly.</exception>
     public VersionProperty? Find<T>(T value) =>
         value is null ? null : _byRuntimeType.GetOrAdd(value.GetType(), static (type, resolver) => resolver.Resolve(type), this);
+
+    /// <summary>Rejects the write of a union whose cases have a version property. The store neither sets nor checks that property.</summary>
+    /// <exception cref="InvalidOperationException">The value is such a union, and has no version property itself.</exception>
+    public void ThrowIfVersionIsInCase(object? value)
+    {
+        var unionCase = UnionTypes.Unwrap(value);
+        if (ReferenceEquals(unionCase, value) || Find(value) is not null)
+            return;
+
+        // The class of the case can derive from a declared case that has no version.
+        var union = value!.GetType();
+        var versioned = _versionedCases.GetOrAdd(union, FindVersionedCase);
+        if (versioned is null && unionCase is not null)
+            versioned = _versionedCases.GetOrAdd(unionCase.GetType(), FindVersionedCase);
+
+        if (versioned is not null)
+        {
+            throw new InvalidOperationException(
+                $"The union {union.Name} cannot be written, because its case {versioned.Name} has a [Version] property, which has no effect in a union. "
+                + "Remove the attribute and pass the version of the entry to the write, or use a class hierarchy instead of the union.");
+        }
+    }
+
+    private Type? FindVersionedCase(Type type) => UnionTypes.GetCases(type, stopAt: HasVersionProperty).FirstOrDefault(HasVersionProperty);
+
+    private bool HasVersionProperty(Type type)
+    {
+        var serialized = _contract.Options.TryGetTypeInfo(type, out var contract) ? contract.Properties : [];
+        return serialized.Any(static property => HasVersionAttribute(property.AttributeProvider))
+            || GetProperties(type).Concat(GetInterfaceProperties(type)).Any(HasVersionAttribute);
+    }
 
     private VersionProperty? Resolve(Type runtimeType) =>
         _declaredProperty is null ? ResolveFromRuntimeType(runtimeType) : ResolveFromContract(_declaredProperty, runtimeType);
