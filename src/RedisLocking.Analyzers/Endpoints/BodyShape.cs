@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using RedisLocking.Analyzers.Projects;
 using RedisLocking.Core.Requests.Policies;
 
 namespace RedisLocking.Analyzers.Endpoints;
@@ -13,23 +14,19 @@ internal static class BodyShape
     /// </summary>
     public static bool MightHave(ITypeSymbol type, IEnumerable<string> path)
     {
-        foreach (var segment in path)
-        {
-            if (!IsPlainObject(type))
-                return true;
-            if (FindMember(type, segment) is not { } member)
-                return false;
-            type = UnwrapNullable(member.Type);
-        }
+        if (path.FirstOrDefault() is not { } segment)
+            return true;
 
-        return true;
+        return GetJsonCases(type).Any(MightHaveIn);
+
+        bool MightHaveIn(ITypeSymbol owner) => !IsPlainObject(owner) || (FindMember(owner, segment) is { } member && MightHave(member.Type, path.Skip(1)));
     }
 
     /// <summary>Returns the path of the JSON value that is spelled like <paramref name="path"/>, or null if none is known.</summary>
     /// <remarks>The names are those of the default naming policy, because the application's policy is unknown.</remarks>
     public static string? CorrectPath(IParameterSymbol body, string path)
     {
-        var type = UnwrapNullable(body.Type);
+        var type = body.Type.UnwrapNullable();
         return PlaceholderCorrection.FindPath(type, PlaceholderCorrection.RemoveParameterName(path, body.Name), GetDeserializedProperties, IsValue)
             ?? PlaceholderCorrection.FindPath(type, path, GetDeserializedProperties, IsValue);
     }
@@ -37,22 +34,30 @@ internal static class BodyShape
     /// <summary>Returns the JSON names of a plain object's properties, or null if they're unknown.</summary>
     public static IReadOnlyList<string>? GetNames(ITypeSymbol type)
     {
-        if (!IsPlainObject(type))
+        var cases = GetJsonCases(type);
+        if (!cases.All(IsPlainObject))
             return null;
 
-        var names = GetJsonMembers(type).Select(member => member.DefaultJsonName);
+        var names = cases.SelectMany(GetJsonMembers).Select(member => member.DefaultJsonName);
         return [.. names.Distinct(StringComparer.Ordinal)];
     }
 
+    // A union is serialized as its case, unless it has a converter.
+    private static IReadOnlyList<ITypeSymbol> GetJsonCases(ITypeSymbol type) =>
+        type.GetCases(stopAt: union => union.GetAttributes().Any(attribute => IsJsonAttribute(attribute) && !IsUnionAttribute(attribute)));
+
+    private static bool IsUnionAttribute(AttributeData attribute) => attribute.AttributeClass?.Name is "JsonUnionAttribute";
+
     private static IEnumerable<(string Name, ITypeSymbol Type)> GetDeserializedProperties(ITypeSymbol type) =>
-        from member in IsPlainObject(type) ? GetJsonMembers(type) : []
+        from member in GetJsonCases(type).Where(IsPlainObject).SelectMany(GetJsonMembers)
         where member.IsDeserialized
-        select (member.DefaultJsonName, UnwrapNullable(member.Type));
+        select (member.DefaultJsonName, member.Type.UnwrapNullable());
 
     // A placeholder that refers to a list locks each element.
-    private static bool IsValue(ITypeSymbol type) =>
-        HandlerInputs.IsSimple(type)
-        || (type is INamedTypeSymbol { TypeArguments: [var element] } && IsCollection(type) && HandlerInputs.IsSimple(element));
+    private static bool IsValue(ITypeSymbol type) => GetJsonCases(type).All(unionCase => HandlerInputs.IsSimple(unionCase) || IsListOfValues(unionCase));
+
+    private static bool IsListOfValues(ITypeSymbol type) =>
+        type is INamedTypeSymbol { TypeArguments: [var element] } && IsCollection(type) && GetJsonCases(element).All(HandlerInputs.IsSimple);
 
     private static bool IsCollection(ITypeSymbol type) =>
         type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable);
@@ -121,9 +126,6 @@ internal static class BodyShape
             .FirstOrDefault(attribute => attribute.AttributeClass?.Name is "JsonPropertyNameAttribute" or "JsonPropertyAttribute");
         return nameAttribute?.ConstructorArguments.FirstOrDefault().Value as string;
     }
-
-    private static ITypeSymbol UnwrapNullable(ITypeSymbol type) =>
-        type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } ? value : type;
 
     private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 

@@ -23,6 +23,10 @@ internal sealed class TypePlaces(AnalyzedProject project)
         var isRequest = typeAndDerivedTypes.Exists(Frameworks.IsRequest);
         if (isRequest && attribute is not AttributeKind.Idempotent)
             return Place.Request;
+
+        // A union acquires the locks of its case, but doesn't begin its transaction.
+        if (attribute is AttributeKind.Locked && typeAndDerivedTypes.Exists(project.IsCaseOfRequest))
+            return Place.Request;
         if (typeAndDerivedTypes.Exists(Frameworks.IsInteractive))
             return Place.InteractiveComponent;
 

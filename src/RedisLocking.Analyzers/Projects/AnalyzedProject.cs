@@ -15,6 +15,8 @@ internal sealed class AnalyzedProject(Compilation compilation)
 
     private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derivedTypes = new(() => GroupTypesByBaseType(compilation.Assembly));
 
+    private readonly Lazy<INamedTypeSymbol[]> _casesOfRequests = new(() => [.. FindCasesOfRequests(compilation.Assembly)]);
+
     public IAssemblySymbol Assembly => compilation.Assembly;
 
     public SourceNames Names { get; } = new(compilation);
@@ -47,6 +49,10 @@ internal sealed class AnalyzedProject(Compilation compilation)
         return requestTypes.Any(requestType => LockingTypes.AreSame(requestType, type));
     }
 
+    /// <summary>Determines whether the type is, or derives from, a case of a MediatR request in this project that uses the locks of its cases.</summary>
+    public bool IsCaseOfRequest(INamedTypeSymbol type) =>
+        type.WithSupertypes().Any(super => Array.Exists(_casesOfRequests.Value, unionCase => LockingTypes.AreSame(unionCase, super)));
+
     /// <summary>Determines whether this project is a library, and the symbol is accessible to the projects that reference it.</summary>
     public bool Exports(ISymbol symbol) => !IsExecutable && IsVisible(symbol);
 
@@ -58,6 +64,10 @@ internal sealed class AnalyzedProject(Compilation compilation)
     public static IEnumerable<INamedTypeSymbol> GetTypes(INamespaceOrTypeSymbol container) =>
         container.GetMembers().OfType<INamespaceOrTypeSymbol>()
             .SelectMany(member => member is INamedTypeSymbol type ? GetTypes(type).Prepend(type) : GetTypes(member));
+
+    private static IEnumerable<INamedTypeSymbol> FindCasesOfRequests(IAssemblySymbol assembly) => GetTypes(assembly.GlobalNamespace)
+        .Where(type => type.IsUnion && type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest"))
+        .SelectMany(UnionCases.GetMessageCases);
 
     // Lists each type under all of its direct and indirect base types.
     private static ILookup<ISymbol, INamedTypeSymbol> GroupTypesByBaseType(IAssemblySymbol assembly)

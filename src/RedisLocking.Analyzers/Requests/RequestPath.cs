@@ -16,45 +16,82 @@ internal static class RequestPath
         if (placeholder.Source is { } source)
             return CreateSourceError(request, source, placeholder.Path);
 
-        ITypeSymbol owner = request;
+        ITypeSymbol type = request;
         foreach (var segment in placeholder.Path.Split('.'))
         {
-            // A property of the list itself, such as Count, takes precedence over a property of its elements.
-            if (FindProperty(owner, segment) is null)
-                owner = FindTraversedElementType(request, owner) ?? owner;
+            var owners = GetOwners(request, type, segment).ToList();
 
             // The type argument of a type parameter is known only when the request is sent.
-            if (owner.TypeKind is TypeKind.TypeParameter or TypeKind.Error)
+            if (owners.Exists(owner => owner.TypeKind is TypeKind.TypeParameter or TypeKind.Error))
                 return null;
 
-            if (FindProperty(owner, segment) is not { } property)
+            var properties = owners.Select(owner => FindProperty(owner, segment)).OfType<IPropertySymbol>().ToList();
+            if (properties is not [var first, ..])
+            {
+                var owner = FindTraversedElementType(request, type) ?? type;
                 return new PlaceholderError($"refers to '{segment}'; {owner.Name} {ListProperties(owner)}", FindCorrection(request, placeholder.Path));
-            owner = UnwrapNullable(property.Type);
+            }
+
+            if (properties.Exists(property => property.Type.UnwrapNullable().TypeKind is TypeKind.TypeParameter or TypeKind.Error))
+                return null;
+            if (properties.Find(other => !SymbolEqualityComparer.Default.Equals(other.Type.UnwrapNullable(), first.Type.UnwrapNullable())) is { } second)
+                return CreateMixedTypesError(first, second);
+
+            type = first.Type.UnwrapNullable();
         }
 
-        return IsValueOrListOfValues(owner) ? null : CreateNotSingleValueError(owner);
+        var invalid = type.GetCases(stopAt: IsSingleValue).FirstOrDefault(unionCase => !IsValueOrListOfValues(unionCase));
+        return invalid is null ? null : CreateNotSingleValueError(invalid);
     }
 
     /// <summary>Returns an error message, or null if the property that <c>Inner</c> specifies might contain a request.</summary>
     public static string? ValidateInner(INamedTypeSymbol wrapper, string inner)
     {
-        if (FindProperty(wrapper, inner) is not { } found)
-            return $"refers to '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
+        if (GetReadableProperties(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
+            return $"refers to '{inner}'; {wrapper.Name} {NameList.Format("property", GetNames(GetReadableProperties(wrapper)))}";
+        if (found.Type.GetCases(stopAt: IsRequest).FirstOrDefault(IsNeverRequest) is not { } type)
+            return null;
 
-        // A property whose type is unsealed and isn't a System type is never reported, because a request might derive from that type.
-        var type = UnwrapNullable(found.Type);
+        return $"refers to a {GetDisplayName(type)}, which is never a request; specify the property that contains the request";
+    }
+
+    // A type that is unsealed and isn't a System type is never reported, because a request might derive from it.
+    private static bool IsNeverRequest(ITypeSymbol type)
+    {
         var isFrameworkType = type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
         var mightBeBaseOfRequest = !type.IsSealed && type is not IArrayTypeSymbol && !isFrameworkType;
         var isValueOrCollection = IsSingleValue(type) || IsCollection(type);
-        if (mightBeBaseOfRequest || !isValueOrCollection || IsRequest(type))
-            return null;
-
-        var typeName = type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
-        return $"refers to a {typeName}, which is never a request; specify the property that contains the request";
+        return !mightBeBaseOfRequest && isValueOrCollection && !IsRequest(type);
     }
 
-    private static IPropertySymbol? FindProperty(ITypeSymbol type, string name) =>
-        GetReadableProperties(type).FirstOrDefault(property => property.Name == name);
+    // Returns the types in which a name is looked up. A property of a list or union itself, such as Count, takes precedence over a property of its
+    // elements or cases.
+    private static IEnumerable<ITypeSymbol> GetOwners(ITypeSymbol request, ITypeSymbol type, string name)
+    {
+        var isRequestItself = SymbolEqualityComparer.Default.Equals(type, request);
+        foreach (var unionCase in type.GetCases(stopAt: HasProperty))
+        {
+            var elementType = isRequestItself || HasProperty(unionCase) ? null : FindElementType(unionCase);
+            foreach (var owner in elementType?.GetCases(stopAt: HasProperty) ?? [unionCase])
+                yield return owner;
+        }
+
+        bool HasProperty(ITypeSymbol candidate) => FindProperty(candidate, name) is not null;
+    }
+
+    private static IPropertySymbol? FindProperty(ITypeSymbol type, string name) => GetOwnProperties(type).FirstOrDefault(property => property.Name == name);
+
+    // The Value property of a union is omitted, so that the name refers to a property of its cases.
+    private static IEnumerable<IPropertySymbol> GetOwnProperties(ITypeSymbol type) =>
+        GetReadableProperties(type).Where(property => property.Name != "Value" || !type.IsUnion);
+
+    private static IEnumerable<IPropertySymbol> GetPropertiesWithCases(ITypeSymbol type) => type.GetCases().Prepend(type).SelectMany(GetOwnProperties);
+
+    private static PlaceholderError CreateMixedTypesError(IPropertySymbol first, IPropertySymbol second) => new(
+        $"refers to '{first.Name}', which is a {GetDisplayName(first.Type)} in {first.ContainingType.Name} but a {GetDisplayName(second.Type)} in "
+        + $"{second.ContainingType.Name}; use one type in all cases, or add a property to the union that returns the value to lock");
+
+    private static string GetDisplayName(ITypeSymbol type) => type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
 
     // A path can pass through a list in a property, but not through a request that is itself a list.
     private static ITypeSymbol? FindTraversedElementType(ITypeSymbol request, ITypeSymbol type) =>
@@ -67,11 +104,14 @@ internal static class RequestPath
             .Where(candidate => candidate.OriginalDefinition.SpecialType is SpecialType.System_Collections_Generic_IEnumerable_T)
             .ToList();
         var element = enumerables.Count == 1 ? enumerables[0].TypeArguments[0] : null;
-        return element is null or { SpecialType: SpecialType.System_Byte or SpecialType.System_Char } ? null : UnwrapNullable(element);
+        return element is null or { SpecialType: SpecialType.System_Byte or SpecialType.System_Char } ? null : element.UnwrapNullable();
     }
 
     private static bool IsValueOrListOfValues(ITypeSymbol type) =>
-        IsSingleValue(type) || (FindElementType(type) is { } element && IsSingleValue(element) && !IsTuple(element));
+        type.GetCases(stopAt: IsSingleValue).All(unionCase => IsSingleValue(unionCase) || IsListOfValues(unionCase));
+
+    private static bool IsListOfValues(ITypeSymbol type) =>
+        FindElementType(type) is { } element && element.GetCases(stopAt: IsSingleValue).All(unionCase => IsSingleValue(unionCase) && !IsTuple(unionCase));
 
     // The text of a tuple or a dictionary entry contains all of its parts, so two quantities of one product would acquire different locks.
     private static bool IsTuple(ITypeSymbol type) =>
@@ -81,14 +121,12 @@ internal static class RequestPath
         type.AllInterfaces.Prepend(type).Any(candidate => candidate.SpecialType is SpecialType.System_Collections_IEnumerable);
 
     private static bool IsRequest(ITypeSymbol type) =>
-        type is INamedTypeSymbol named
-        && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
-            || named.InheritsAttribute("RedisLocking.LockedAttribute"));
+        type.HasOwnLock() || (type is INamedTypeSymbol named && named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest"));
 
     private static PlaceholderError CreateSourceError(ITypeSymbol request, string source, string path)
     {
         // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
-        var isProperty = GetReadableProperties(request).Any(property => property.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
+        var isProperty = GetPropertiesWithCases(request).Any(property => property.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
         if (isProperty && PlaceholderSources.Find(source) is null)
             return new PlaceholderError("has a route constraint or a format, which placeholders don't support", FindCorrection(request, source));
 
@@ -103,8 +141,8 @@ internal static class RequestPath
 
         IEnumerable<(string, ITypeSymbol)> GetCandidates(ITypeSymbol type)
         {
-            var elementProperties = FindTraversedElementType(request, type) is { } element ? GetReadableProperties(element) : [];
-            return GetReadableProperties(type).Concat(elementProperties).Select(property => (property.Name, UnwrapNullable(property.Type)));
+            var elementProperties = FindTraversedElementType(request, type) is { } element ? GetPropertiesWithCases(element) : [];
+            return GetPropertiesWithCases(type).Concat(elementProperties).Select(property => (property.Name, property.Type.UnwrapNullable()));
         }
     }
 
@@ -113,19 +151,18 @@ internal static class RequestPath
         // A property of a collection, such as Count, doesn't identify its elements.
         var remedy = FindElementType(type) switch
         {
-            { } element when !IsCollection(element) && GetReadableProperties(element).Any() =>
+            { } element when !IsCollection(element) && GetPropertiesWithCases(element).Any() =>
                 $"specify a property of its elements: {element.Name} {ListProperties(element)}",
             _ when IsCollection(type) => "add a property that returns the value to lock, or a list of such values",
             _ => $"specify one of its properties: it {ListProperties(type)}",
         };
-        return new PlaceholderError($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; {remedy}");
+        return new PlaceholderError($"is a {GetDisplayName(type)}, which is not a single value; {remedy}");
     }
 
-    private static string ListProperties(ITypeSymbol type) =>
-        NameList.Format("property", [.. GetReadableProperties(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);
+    private static string ListProperties(ITypeSymbol type) => NameList.Format("property", GetNames(GetPropertiesWithCases(type)));
 
-    private static ITypeSymbol UnwrapNullable(ITypeSymbol type) =>
-        type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } ? value : type;
+    private static string[] GetNames(IEnumerable<IPropertySymbol> properties) =>
+        [.. properties.Select(property => property.Name).Distinct(StringComparer.Ordinal)];
 
     // The most derived type comes first, so that a property which hides another is found first. An interface also has the
     // properties of its base interfaces.

@@ -24,6 +24,7 @@ public sealed class NameSpellingTests
     [InlineData("decimal", "1.50m", "x", "1.5")]
     [InlineData("decimal", "decimal.Negate(0.00m)", "x", "0")]
     [InlineData("decimal", "0.0000000000000000000000000001m", "x:G29", "0.0000000000000000000000000001")]
+    [InlineData("System.Numerics.Decimal64", "(System.Numerics.Decimal64)1.50m", "x", "1.5")]
     [InlineData("bool", "true", "x", "true")]
     [InlineData("bool", "true", "!x", "false")]
     public async Task Suggested_format_produces_the_same_name_as_a_template(string type, string value, string hole, string spelling)

@@ -38,6 +38,13 @@ public sealed class InnerTests
         Verify.DiagnosticsAsync($"[Locked(Inner = nameof(Command))] record Wrapper<T>({type} Command) : IRequest; {Types}");
 
     [Fact]
+    public Task Template_of_a_wrapper_is_checked_against_the_properties_of_the_wrapper() => Verify.DiagnosticsAsync(
+        """
+        [Locked("request:{Id}", Inner = nameof(Command))] record Identified<TCommand, TResult>(TCommand Command, Guid Id) : IRequest<TResult>;
+        [Locked({|RL0002:"request:{Key}"|}, Inner = nameof(Command))] record Misspelled(object Command, Guid Id) : IRequest;
+        """);
+
+    [Fact]
     public async Task Inner_that_does_not_refer_to_a_property_is_reported_for_any_message() =>
         (await Verify.DiagnosticsAsync(
             """
