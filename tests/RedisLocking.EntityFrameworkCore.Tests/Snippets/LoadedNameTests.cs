@@ -35,7 +35,7 @@ public abstract class LoadedNameTests(Databases databases, Provider provider)
     }
 
     [Fact]
-    public async Task Row_that_is_added_after_the_callback_can_repeat_a_number_as_the_manual_warns()
+    public async Task Row_that_is_added_after_the_callback_can_repeat_a_number_which_the_unique_index_rejects()
     {
         var commit = new PausedCommit(HasTransaction: false);
         using var log = new RecordedLog(LogLevel.Warning);
@@ -45,9 +45,9 @@ public abstract class LoadedNameTests(Databases databases, Provider provider)
 
         await SendAsync(application, new AddInvoiceAfterCallback());
         commit.Resume.SetResult();
-        await first;
 
-        (await GetNumbersAsync(application)).ShouldBe([1, 1]);
+        await Should.ThrowAsync<DbUpdateException>(first);
+        (await GetNumbersAsync(application)).ShouldBe([1]);
     }
 
     private static async Task SendAsync(IServiceProvider application, IRequest command)
@@ -162,6 +162,13 @@ public abstract class LoadedNameTests(Databases databases, Provider provider)
         public DbSet<Appointment> Appointments => Set<Appointment>();
 
         public DbSet<Invoice> Invoices => Set<Invoice>();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            #region run-locked-index
+            modelBuilder.Entity<Invoice>().HasIndex(i => new { i.ClinicId, i.Number }).IsUnique();
+            #endregion
+        }
     }
 }
 
