@@ -8,6 +8,7 @@ namespace RedisLocking;
 /// <remarks>
 /// Register the factory as a singleton. If multiple factories are registered, the last one is used. An open generic factory applies to all response
 /// types that satisfy its constraints: <c>services.AddSingleton(typeof(ILockConflictFactory&lt;&gt;), typeof(ResultOnConflict&lt;&gt;))</c>.
+/// An endpoint must map the response to 409 with <c>Retry-After</c>, because <c>[Idempotent]</c> would store a 400 or a 200 and replay it to every retry.
 /// </remarks>
 public interface ILockConflictFactory<out TResponse>
 {

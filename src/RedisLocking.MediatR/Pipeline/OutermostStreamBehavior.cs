@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Core.Requests.Messages;
 
 namespace RedisLocking.Pipeline;
 
@@ -12,11 +11,9 @@ namespace RedisLocking.Pipeline;
 internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvider scope) : IStreamPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
-    private static readonly bool HasLock = typeof(TRequest).HasLock();
-
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        if (!HasLock)
+        if (!SentRequest<TRequest>.HasLock(request))
             return next();
 
         return SenderScope<TRequest>.IsNeeded(scope) ? HandleInScopeAsync(request, next, cancellationToken) : HandleLocked(request, next, cancellationToken);

@@ -40,7 +40,7 @@ internal static class Requests
     public sealed class FailedOnConflict<TResponse> : ILockConflictFactory<TResponse>
         where TResponse : IResult<TResponse>
     {
-        public TResponse CreateResponse(LockConflictException conflict) => TResponse.Failed("Another request is in progress.");
+        public TResponse CreateResponse(LockConflictException conflict) => TResponse.Busy(conflict.RetryAfter ?? TimeSpan.FromSeconds(1));
     }
     #endregion
 
@@ -69,7 +69,7 @@ internal static class Requests
 
     public interface IResult<TSelf>
     {
-        static abstract TSelf Failed(string reason);
+        static abstract TSelf Busy(TimeSpan retryAfter);
     }
 
     public interface IUsers
