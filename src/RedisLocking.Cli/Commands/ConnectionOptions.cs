@@ -13,6 +13,7 @@ internal sealed class ConnectionOptions
 {
     private const string DefaultRedis = "localhost:6379";
     private const string RedisSetting = "--redis (or REDISLOCK_REDIS, or ConnectionStrings__Redis)";
+    private const string PrefixSetting = "--prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix)";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(10);
@@ -143,7 +144,7 @@ internal sealed class ConnectionOptions
 
     private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
     {
-        if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix)", options.KeyPrefix) is { } prefixWarning)
+        if (SettingValue.GetPrefixWarning(PrefixSetting, options.KeyPrefix) is { } prefixWarning)
             yield return prefixWarning;
 
         // A caller with an API key probably intends to use a lock service, whose locks might be on another Redis server or have another prefix.
@@ -158,7 +159,13 @@ internal sealed class ConnectionOptions
     private string GetPrefix(ParseResult parsed)
     {
         var prefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? GetApplicationSetting(RedisLockSection.KeyPrefixKey);
-        return prefix is null ? new RedisLockOptions().KeyPrefix : SettingValue.TrimLineEnding(prefix);
+        var options = new RedisLockOptions();
+        if (prefix is not null)
+            options.KeyPrefix = SettingValue.TrimLineEnding(prefix);
+
+        if (RedisLockOptionsRules.FindErrors(options) is [var error, ..])
+            throw CommandException.Usage(error.Replace(nameof(options.KeyPrefix), PrefixSetting, StringComparison.Ordinal));
+        return options.KeyPrefix;
     }
 
     private static string ValidateConnectionString(string connectionString)

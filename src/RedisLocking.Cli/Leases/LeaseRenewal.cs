@@ -57,7 +57,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
             }
             catch (Exception exception) when (exception is LockUnavailableException or CommandException)
             {
-                reason = exception.Message;
+                reason = LibraryMessages.UseCommandLineNames(exception.Message);
                 nextRenewalAt = Elapsed + Jitter(times.RetryDelay);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

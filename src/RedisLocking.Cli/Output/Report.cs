@@ -45,13 +45,14 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     public void WriteNote(string text)
     {
         if (!json)
-            error.WriteLine($"redislock: {text}");
+            error.WriteLine($"redislock: {LibraryMessages.UseCommandLineNames(text)}");
     }
 
     /// <summary>Writes an error.</summary>
     /// <returns>The exit code.</returns>
     public int Fail(Failure failure)
     {
+        failure = failure with { Message = LibraryMessages.UseCommandLineNames(failure.Message) };
         error.WriteLine(json ? Serialize(failure, FailureJson.Default.Failure, error) : $"redislock: {failure.SingleLineMessage}");
         return failure.ExitCode;
     }

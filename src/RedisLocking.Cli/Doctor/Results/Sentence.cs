@@ -1,3 +1,5 @@
+using RedisLocking.Cli.Output;
+
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>Builds the sentences of verdicts.</summary>
@@ -7,7 +9,7 @@ internal static class Sentence
     public static string From(string text)
     {
         var parts = text.Split(['\r', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var line = string.Join(' ', parts).TrimEnd('.');
+        var line = LibraryMessages.UseCommandLineNames(string.Join(' ', parts)).TrimEnd('.');
         return line.Length == 0 ? "" : $"{char.ToUpperInvariant(line[0])}{line[1..]}.";
     }
 

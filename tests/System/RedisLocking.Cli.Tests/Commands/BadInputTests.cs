@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.TestSupport;
 
@@ -43,6 +45,8 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "--server (or REDISLOCK_SERVER) must be a URL", "list", "--server", "locks.example.org")]
     [InlineData(64, "--api-key is for a lock service", "list", "--redis", "a", "--api-key", "b")]
     [InlineData(64, "--prefix is for a Redis", "list", "--server", "http://b", "--prefix", "p")]
+    [InlineData(64, "redislock: --prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix) must be 1 to 128 characters", "list", "--prefix", "{a}")]
+    [InlineData(64, "redislock: --prefix (or REDISLOCK_PREFIX, or RedisLocking__KeyPrefix) must be 1 to 128 characters", "doctor", "--prefix", "{a}")]
     [InlineData(64, "--password-file is for a Redis", "list", "--server", "http://127.0.0.1:1", "--password-file", "p")]
     [InlineData(
         64,
@@ -158,6 +162,22 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
 
         result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("it is unknown whether it is free");
+    }
+
+    [Theory]
+    [InlineData("jobs")]
+    [InlineData("list", "--json")]
+    [InlineData("run", "--key", "k", "--", "true")]
+    public async Task Timeout_of_a_slow_Redis_advises_the_timeout_option(string command, params string[] arguments)
+    {
+        using var silentServer = new TcpListener(IPAddress.Loopback, port: 0);
+        silentServer.Start();
+
+        var result = await Redislock.RunAsync(redis.Server, [command, "--redis", $"{silentServer.LocalEndpoint}", "--timeout", "500ms", .. arguments]);
+
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
+        result.Error.ShouldContain("increase --timeout");
+        result.Error.ShouldNotContain(nameof(RedisLockOptions.OperationDeadline));
     }
 
     [Fact]

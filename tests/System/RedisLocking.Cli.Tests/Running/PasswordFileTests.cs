@@ -40,6 +40,28 @@ public sealed class PasswordFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Password_file_that_is_emptied_during_a_run_is_reported_with_its_option()
+    {
+        // Without a password for the default user, a connection would still work after its login was rejected.
+        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "admin" });
+        await redis.CliAsync("ACL", "SETUSER", "job", "on", ">first", "allkeys", "allchannels", "allcommands");
+        await File.WriteAllTextAsync(_file, "first");
+        await using var run = Redislock.Start(
+            $"{redis.Endpoint},user=job", "run", "--password-file", _file, "--timeout", "2s", "--key", "job", "--ttl", "12s", "--grace", "1s",
+            "--", "sh", "-c", "echo held; exec sleep 300");
+        await run.NextLineAsync();
+
+        await File.WriteAllTextAsync(_file, "");
+        await redis.CliAsync("ACL", "SETUSER", "job", "resetpass", ">second");
+        await redis.CliAsync("CLIENT", "KILL", "USER", "job");
+
+        var result = await run.WaitForExitAsync();
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
+        result.Error.ShouldContain("--password-file cannot be used", Case.Sensitive, result.Error);
+        result.Error.ShouldNotContain(nameof(RedisLockOptions.PasswordFile));
+    }
+
+    [Fact]
     public async Task Doctor_uses_the_password_file_for_all_connections()
     {
         await using var redis = await RedisWithSentinels.StartAsync(password: "right", secureSentinels: true);
