@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Status;
@@ -10,7 +11,7 @@ internal static class Program
     /// <summary>The exit code for an invalid configuration (EX_CONFIG in sysexits.h).</summary>
     private const int ConfigurationErrorExitCode = 78;
 
-    /// <summary>The exit code for a failed background service (EX_SOFTWARE in sysexits.h).</summary>
+    /// <summary>The exit code for an unexpected error, such as a failed background service (EX_SOFTWARE in sysexits.h).</summary>
     private const int InternalErrorExitCode = 70;
 
     private static async Task<int> Main(string[] args)
@@ -24,21 +25,31 @@ internal static class Program
         if (args is ["healthcheck"])
             return await HealthCommand.RunAsync();
 
+        return await RunServiceAsync(args, Console.Error);
+    }
+
+    /// <summary>Runs the service until it stops, and returns the exit code.</summary>
+    /// <param name="args">The command-line arguments.</param>
+    /// <param name="errors">The writer for the reason of a failure.</param>
+    /// <param name="overrideServices">A callback with which tests replace services.</param>
+    [SuppressMessage("Design", "CA1031", Justification = "An unhandled exception would abort the process instead of returning the exit code.")]
+    internal static async Task<int> RunServiceAsync(string[] args, TextWriter errors, Action<IServiceCollection>? overrideServices = null)
+    {
         try
         {
-            var app = LockService.Create(args);
-            var backgroundServices = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
-            await app.RunAsync();
-
-            // RunAsync also returns normally if a background service fails. Without this exit code, the process might not be restarted.
-            var hasFailed = backgroundServices.Exists(service => service.ExecuteTask is { IsFaulted: true });
-            return hasFailed ? InternalErrorExitCode : 0;
+            await LockService.Create(args, overrideServices).RunAsync();
+            return 0;
         }
         catch (OptionsValidationException exception)
         {
             foreach (var error in exception.Failures)
-                await Console.Error.WriteLineAsync(error);
+                await errors.WriteLineAsync(error);
             return ConfigurationErrorExitCode;
+        }
+        catch (Exception exception)
+        {
+            await errors.WriteLineAsync($"The lock service stopped because of an error. {exception}");
+            return InternalErrorExitCode;
         }
     }
 }
