@@ -14,6 +14,9 @@ namespace RedisLocking.Server;
 /// <summary>Validates the configuration sections that the service reads. If there are errors, the service reports them and fails to start.</summary>
 internal static class ServiceSettings
 {
+    /// <summary>The variable that contains the password if the Helm chart runs Redis itself. The service only validates it.</summary>
+    private const string EmbeddedPasswordVariable = "EMBEDDED_REDIS_PASSWORD";
+
     // Maps the library's option classes to the section names that the user writes in the service's configuration.
     private static readonly (string Options, string Section)[] SectionNames =
         [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
@@ -31,6 +34,7 @@ internal static class ServiceSettings
         if (reader.Errors is { Count: > 0 } errors)
             throw CreateException(errors);
 
+        ThrowIfEmbeddedPasswordIsInvalid(configuration);
         configuration.AddInMemoryCollection(reader.NormalizedValues);
         return [.. reader.UnknownNames];
     }
@@ -57,6 +61,17 @@ internal static class ServiceSettings
     /// <summary>Creates the exception that reports the errors and prevents the service from starting.</summary>
     public static OptionsValidationException CreateException(IEnumerable<string> errors) =>
         new(ServiceOptions.Section, typeof(ServiceOptions), [.. errors.Select(UseSectionNames).Distinct(StringComparer.Ordinal)]);
+
+    // The chart's Redis doesn't start with such a password, so the service would only report an outage. An external Redis can accept it.
+    private static void ThrowIfEmbeddedPasswordIsInvalid(ConfigurationManager configuration)
+    {
+        var password = configuration[EmbeddedPasswordVariable] ?? "";
+        if (password.Any(char.IsControl))
+        {
+            throw CreateException(
+                ["The Redis password contains a control character, such as a trailing line break. Recreate its Secret, with 'printf %s' instead of 'echo'."]);
+        }
+    }
 
     // For example, "RedisLockOptions.KeyPrefix" becomes "Redis:KeyPrefix".
     private static string UseSectionNames(string error)

@@ -19,7 +19,7 @@
 
 check_scripts() {
   check "The chart's scripts pass shellcheck" \
-    shellcheck --external-sources --source-path=SCRIPTDIR "$chart"/files/replication/*.sh "$chart/files/refuse-replica-data.sh"
+    shellcheck --external-sources --source-path=SCRIPTDIR "$chart"/files/replication/*.sh "$chart"/files/{check-password,refuse-replica-data}.sh
   report scripts
 }
 

@@ -29,6 +29,9 @@
       key: {{ .Values.redis.auth.passwordKey }}
 - name: Redis__ConnectionString
   value: {{ printf "%s,password=$(REDIS_PASSWORD)" (include "redis-locking.redis.address" .) | quote }}
+{{- /* With this variable, the service applies the same check as files/check-password.sh. */}}
+- name: EMBEDDED_REDIS_PASSWORD
+  value: $(REDIS_PASSWORD)
 {{- else if eq .Values.store "external" -}}
 {{- with .Values.externalRedis -}}
 {{- if .auth.passwordAsFile -}}

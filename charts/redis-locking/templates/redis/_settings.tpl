@@ -47,6 +47,7 @@ sentinel.conf: |
 members: |
   {{- include "redis-locking.redis.members" . | fromJsonArray | join "\n" | nindent 2 }}
 members.sh: |
+  {{- .Files.Get "files/check-password.sh" | nindent 2 }}
   {{- .Files.Get "files/replication/members.sh" | trim | nindent 2 }}
 start.sh: |
   {{- .Files.Get "files/replication/start-redis.sh" | trim | nindent 2 }}
@@ -54,6 +55,7 @@ start-sentinel.sh: |
   {{- .Files.Get "files/replication/start-sentinel.sh" | trim | nindent 2 }}
 {{- else }}
 start.sh: |
+  {{- .Files.Get "files/check-password.sh" | nindent 2 }}
   {{- .Files.Get "files/refuse-replica-data.sh" | nindent 2 }}
   {{- .Files.Get "files/start-redis.sh" | trim | nindent 2 }}
 {{- end }}
