@@ -16,7 +16,7 @@ internal sealed class LeaseIds
     private const string RandomAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
 
     // The first letter of the random part. It indicates to the scripts that this process sends alerts, which make queued callers check the lock again after
-    // a handoff (see Waiting/alert.lua). The scripts of a 0.14.0 process check it too.
+    // a handoff (see Waiting/alert.lua). The scripts also send alerts only to IDs that have it.
     private const string AlertSupportMarker = "o";
 
     private readonly TimeProvider _time;

@@ -20,7 +20,7 @@ internal static class OldNames
 
     public static LockName ToLockName(string text)
     {
-        // Leave a valid name unchanged even if it looks like a hashed name, because a 0.14.0 process locks it unchanged.
+        // Leave a valid name unchanged even if it looks like a hashed name, because all versions must derive the same name from it.
         // At worst, two names map to the same lock.
         var isWellFormed = text.Length > 0 && GetValidLength(text) == text.Length;
         if (isWellFormed && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes)

@@ -24,7 +24,7 @@ internal sealed record LockEvent(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Inferred { get; init; }
 
-    // This isn't a separate event type, because an instance of version 0.14.0 discards a whole batch of events if it contains an unknown type.
+    // This isn't a separate event type, because during a rolling update, an instance discards a whole batch of events that contains an unknown type.
 
     /// <summary>Whether the wait of a <c>refused</c> request was canceled, usually because its client disconnected. Omitted if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -47,7 +47,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public Action<LockEvent>? OnReceived { get; set; }
 
-    // The name includes the Redis client's channel prefix, because instances of version 0.14.0 use that channel.
+    // All instances must use the same channel during a rolling update, so its name, including the connection string's channel prefix, must not change.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);

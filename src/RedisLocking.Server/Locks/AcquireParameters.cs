@@ -54,7 +54,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     /// <summary>Returns a string that identifies these parameters, which is used to verify that a retry matches the first request.</summary>
     /// <remarks>
     /// The owner can contain spaces but no line break, so it's the last field on its line to keep the format unambiguous. The format must not
-    /// change, because a retry can reach a service instance that runs version 0.14.0.
+    /// change, because a retry can reach a service instance that runs another version.
     /// </remarks>
     public string GetFingerprintText()
     {

@@ -17,8 +17,4 @@ public sealed class ReplicaIdTests
         ReplicaId.GetDatabase(id).ShouldBe(database);
         ReplicaId.Create(database).ShouldNotBe(id);
     }
-
-    // Without this version, an instance of 0.14.0 would accept the events of every logical database.
-    [Fact]
-    public void Instance_ID_is_a_version_8_GUID() => new Guid(ReplicaId.Create(database: 1)).Version.ShouldBe(8);
 }

@@ -4,7 +4,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Tests.Administration;
 
-/// <summary>Tests the format of the message that reports a forced release, which processes of version 0.14.0 share.</summary>
+/// <summary>Tests the format of the message that reports a forced release, which processes of different versions share.</summary>
 [Tier.Redis]
 public sealed class ForcedReleaseMessageTests : DedicatedRedisTestBase
 {
