@@ -71,20 +71,28 @@ public sealed partial class CronJobTests
         }
     }
 
-    // The reserved job is due at 00:01. Without a time, as in version 4 of the record, the reservation lasts until the job is overdue at 00:06.
     [Theory]
-    [InlineData(true, false, 120)]
-    [InlineData(true, true, 120)]
-    [InlineData(false, false, 330)]
-    [InlineData(false, true, 330)]
-    public async Task Reservation_of_a_crashed_application_expires(bool hasTime, bool wasKilledDuringRun, int lifetimeSeconds)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reservation_of_a_crashed_application_expires_after_two_minutes(bool wasKilledDuringRun)
     {
         if (wasKilledDuringRun)
             await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Midnight, (_, _) => throw new IOException()));
-        await RecordAsync(OtherClass with { Application = "Billing", ReservedAt = hasTime ? _time.GetUtcNow() : null });
-        _time.Advance(TimeSpan.FromSeconds(lifetimeSeconds - 1));
+        await ReserveAsync("Billing");
+        _time.Advance(TimeSpan.FromSeconds(119));
         await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute));
         _time.Advance(TimeSpan.FromSeconds(1));
+
+        await using var shop = await StartAsAsync("Shop", EachMinute);
+
+        await Eventually.BecomesTrueAsync(async () => (await GetSchedulerAsync()).Application == "Shop", "the name is reserved again");
+    }
+
+    // Version 4 of the record has a job type without a time, which remains there if its process was killed.
+    [Fact]
+    public async Task Reservation_without_a_time_does_not_block_another_job()
+    {
+        await RecordAsync(OtherClass with { Application = "Billing" });
 
         await using var shop = await StartAsAsync("Shop", EachMinute);
 
