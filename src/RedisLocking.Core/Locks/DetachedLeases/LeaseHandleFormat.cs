@@ -80,7 +80,7 @@ internal static class LeaseHandleFormat
 
     private static List<DetachedGrant> ReadGrants(ReadOnlyMemory<byte> bytes)
     {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);
+        using var reader = new BinaryReader(new ReadOnlyMemoryStream(bytes), Encoding.UTF8);
         var version = reader.ReadByte();
         if (version is not (Version or VersionWithMinHold))
             throw new FormatException("The handle has an unsupported version.");
