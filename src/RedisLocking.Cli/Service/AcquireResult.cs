@@ -3,7 +3,7 @@ using RedisLocking.Cli.Backends;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>Represents the outcome of one acquire request.</summary>
-internal abstract record AcquireResult
+internal closed record AcquireResult
 {
     public sealed record Acquired(AcquiredLease Lease) : AcquireResult;
 

@@ -25,7 +25,7 @@ internal sealed record TransactionAnswer(bool Succeeded, long Revision, IReadOnl
 [JsonDerivedType(typeof(GroupAnswer), "group")]
 [JsonDerivedType(typeof(NestedAnswer), "transaction")]
 [JsonDerivedType(typeof(NextAnswer), "next")]
-internal abstract record OperationAnswer
+internal closed record OperationAnswer
 {
     public static OperationAnswer From(Operation operation, OperationReply reply) => operation.Kind switch
     {
