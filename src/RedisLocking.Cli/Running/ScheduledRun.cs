@@ -72,14 +72,20 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     {
         var previousStatus = await TryReadLastAttemptAsync().ConfigureAwait(false);
         var start = await BeginAsync(leased, lease).ConfigureAwait(false);
-        if (start.Rejection == JobOutcome.Superseded)
-            return await HandleNotRunAsync().ConfigureAwait(false);
-        if (start.Rejection is { } rejection)
-            return SkipOrThrow(rejection, previousStatus);
+        return start switch
+        {
+            StartedAttempt started => await RunAttemptAsync(leased, lease, started, previousStatus).ConfigureAwait(false),
+            JobOutcome.Superseded => await HandleNotRunAsync().ConfigureAwait(false),
+            JobOutcome rejection => SkipOrThrow(rejection, previousStatus),
+        };
+    }
+
+    private async Task<int> RunAttemptAsync(LeasedCommand leased, AcquiredLease lease, StartedAttempt started, JobStatus? previousStatus)
+    {
         if (JobConflict.Find(Name, job, previousStatus) is { } conflict)
             Warn($"job '{Name}' takes over {job.Occurrence} from another job, which will not be retried. {conflict.Message}");
 
-        var attempt = new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock);
+        var attempt = new JobAttempt(backend.Jobs, lease, job.Occurrence, started.Number, clock);
         var result = await leased.RunAsync(lease, attempt).ConfigureAwait(false);
         return result.LostException is null ? result.ExitCode : throw result.LostException;
     }
@@ -129,16 +135,16 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// <summary>Starts an attempt, and retries during a short outage. Releases the lock if no attempt is started.</summary>
     private async Task<JobStart> BeginAsync(LeasedCommand leased, AcquiredLease lease)
     {
-        JobStart start = default;
+        var hasStarted = false;
         try
         {
-            start = await RetryAsync(() => backend.Jobs.BeginAsync(lease, Due, job.MaxAttempts, job.Scheduler), request.Times.TerminateAt)
+            var start = await RetryAsync(() => backend.Jobs.BeginAsync(lease, Due, job.MaxAttempts, job.Scheduler), request.Times.TerminateAt)
                 .ConfigureAwait(false);
+            hasStarted = start is StartedAttempt;
             return start;
         }
         finally
         {
-            var hasStarted = start.Attempt != 0;
             if (!hasStarted)
                 await leased.ReleaseAsync(lease).ConfigureAwait(false);
         }

@@ -41,29 +41,29 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
-        return UpdateAsync(lease, (record, isHeld) =>
+        return UpdateAsync<JobStart>(lease, (record, isHeld) =>
         {
             if (!isHeld)
                 throw JobLease.CreateLostBeforeRunException(lease.Name);
 
             var status = record.Status;
             if (status.GetFinalOutcome(occurrence) is { } finalOutcome)
-                return JobStart.Rejected(finalOutcome);
+                return finalOutcome;
 
             var isStartedByThisLease = occurrence == status.LastStarted && record.StartedToken == lease.FencingToken;
             if (isStartedByThisLease)
-                return JobStart.Started(status.Attempts);
+                return new StartedAttempt(status.Attempts);
 
             var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
             record = record with { MaxAttempts = maxAttempts };
             if (attempt > maxAttempts && !record.IsRetryRequested)
             {
                 _records[lease.Name] = record;
-                return JobStart.Rejected(JobOutcome.GivenUp);
+                return JobOutcome.GivenUp;
             }
 
             _records[lease.Name] = StartAttempt(record, lease, occurrence, attempt, scheduler);
-            return JobStart.Started(attempt);
+            return new StartedAttempt(attempt);
         });
     }
 

@@ -53,11 +53,11 @@ internal sealed record JobStartAnswer
     [AllowedValues(AlreadyCompleted, Superseded, GivenUp)]
     public string? Outcome { get; init; }
 
-    public static JobStartAnswer From(JobStart start) => start.Rejection switch
+    public static JobStartAnswer From(JobStart start) => start switch
     {
-        null => new() { Attempt = start.Attempt },
+        StartedAttempt attempt => new() { Attempt = attempt.Number },
         JobOutcome.AlreadyCompleted => new() { Outcome = AlreadyCompleted },
         JobOutcome.Superseded => new() { Outcome = Superseded },
-        _ => new() { Outcome = GivenUp },
+        JobOutcome => new() { Outcome = GivenUp },
     };
 }

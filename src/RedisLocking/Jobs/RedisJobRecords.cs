@@ -45,10 +45,10 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         var reply = await WriteAsync(BeginScript, lease, occurrence, [maxAttempts, JobSchedulers.Format(scheduler)], cancellationToken).ConfigureAwait(false);
         return (string?)reply[0] switch
         {
-            "run" => JobStart.Started((int)reply[1]),
-            "completed" => JobStart.Rejected(JobOutcome.AlreadyCompleted),
-            "superseded" => JobStart.Rejected(JobOutcome.Superseded),
-            "given-up" => JobStart.Rejected(JobOutcome.GivenUp),
+            "run" => new StartedAttempt((int)reply[1]),
+            "completed" => JobOutcome.AlreadyCompleted,
+            "superseded" => JobOutcome.Superseded,
+            "given-up" => JobOutcome.GivenUp,
             _ => throw JobLease.CreateLostBeforeRunException(lease.Name),
         };
     }

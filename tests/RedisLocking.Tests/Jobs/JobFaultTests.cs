@@ -52,7 +52,8 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         var lease = await AcquireAsync();
 
         var cut = _network.CutAfterNextRequestContaining(RecordKey);
-        (await Records.BeginAsync(lease, Monday, maxAttempts: 1, scheduler: null, CancellationToken.None).WithTestTimeout()).ShouldBe(JobStart.Started(1));
+        var start = await Records.BeginAsync(lease, Monday, maxAttempts: 1, scheduler: null, CancellationToken.None).WithTestTimeout();
+        start.Value.ShouldBe(new StartedAttempt(1));
         await cut.WithTestTimeout();
         cut = _network.CutAfterNextRequestContaining(RecordKey);
         (await Records.CompleteAsync(lease, Monday, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
@@ -77,7 +78,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
         // The suffix shows that the lock was passed within the process, so both leases share one lock entry.
         second.LeaseId.ShouldBe(previousLease.LeaseId + ".1");
-        (await Records.BeginAsync(second, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None)).ShouldBe(JobStart.Started(2));
+        (await Records.BeginAsync(second, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None)).Value.ShouldBe(new StartedAttempt(2));
 
         await Should.ThrowAsync<LockLostException>(
             () => Records.BeginAsync(previousLease, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None).AsTask());
