@@ -30,11 +30,11 @@ internal sealed partial class InMemoryLockTable
 
         grants.Notify();
         if (conflict is { } blocker)
-            return MultiLockAttempt.Conflict(blocker.Name, LockAttempt.GetRetryAfter(blocker.Holder.ExpiresIn));
+            return new MultiLockConflict(blocker.Name, LockAttempt.GetRetryAfter(blocker.Holder.ExpiresIn));
 
         foreach (var lease in leases)
             lease.StartMaxHoldTimer();
-        return MultiLockAttempt.Acquired(leases);
+        return new AcquiredParts(leases);
     }
 
     // Checks all locks before any is acquired. No entry is created for a free lock.

@@ -43,7 +43,7 @@ internal sealed class TestMultiLock(TestLock[] locks, IDistributedLock inner, Te
         }
         catch (LockConflictException conflict)
         {
-            return MultiLockAttempt.Conflict(conflict.Name, conflict.RetryAfter);
+            return new MultiLockConflict(conflict.Name, conflict.RetryAfter);
         }
         catch (LockUnavailableException unavailable)
         {
@@ -52,9 +52,9 @@ internal sealed class TestMultiLock(TestLock[] locks, IDistributedLock inner, Te
         }
     }
 
-    private MultiLockAttempt WrapLeases(ILockLease combinedLease)
+    private AcquiredParts WrapLeases(ILockLease combinedLease)
     {
         var leases = combinedLease.Parts.Select((lease, index) => locks[index].WrapLease(lease));
-        return MultiLockAttempt.Acquired([.. leases]);
+        return new AcquiredParts([.. leases]);
     }
 }

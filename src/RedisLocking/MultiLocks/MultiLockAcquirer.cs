@@ -43,13 +43,17 @@ internal sealed class MultiLockAcquirer(
         if (participants.Count < locks.Count)
         {
             Withdraw(participants);
-            return knownConflict is { } conflict ? MultiLockAttempt.Conflict(locks[participants.Count].Name, conflict.RetryAfter) : null;
+            if (knownConflict is not { } conflict)
+                return null;
+            return new MultiLockConflict(locks[participants.Count].Name, conflict.RetryAfter);
         }
 
         var result = await AcquireAsync(participants, allowsPartial: false, tokenCount: 1, cancellationToken).ConfigureAwait(false);
         if (result is not { } attempt)
             return null;
-        return attempt.Busy is { } busy ? MultiLockAttempt.Conflict(busy.Name, busy.RetryAfter) : MultiLockAttempt.Acquired(attempt.Leases);
+        if (attempt.Busy is { } busy)
+            return new MultiLockConflict(busy.Name, busy.RetryAfter);
+        return new AcquiredParts(attempt.Leases);
     }
 
     /// <summary>

@@ -84,10 +84,10 @@ internal sealed class MultiLockAcquisition
 
                 var conflict = await WaitAsync(wait).ConfigureAwait(false);
                 if (conflict is not null)
-                    return conflict.Value;
+                    return conflict;
             }
 
-            return MultiLockAttempt.AcquiredInOrder(GetLeasesInCallerOrder());
+            return new AcquiredParts(GetLeasesInCallerOrder(), WasSequential: true);
         }
         finally
         {
@@ -172,7 +172,7 @@ internal sealed class MultiLockAcquisition
     }
 
     /// <summary>Releases the locks that must not be held during a wait, and then waits. Returns the conflict, or null if there was none.</summary>
-    private async ValueTask<MultiLockAttempt?> WaitAsync(NextWait wait)
+    private async ValueTask<MultiLockConflict?> WaitAsync(NextWait wait)
     {
         var position = wait.Position;
         var waitsAlone = position > _next || (wait.IsContended && MayWaitAlone && IsWorthWaitingAlone(position));
@@ -194,7 +194,7 @@ internal sealed class MultiLockAcquisition
 
     private MultiLockWaiter CreateWaiter(int position) => new(_locks, _leases, position, _acquirer.Table, _wait.Remaining, _onConflict, _cancellationToken);
 
-    private async ValueTask<MultiLockAttempt?> WaitWithTelemetryAsync(int position)
+    private async ValueTask<MultiLockConflict?> WaitWithTelemetryAsync(int position)
     {
         // Deadlock detection must know which leases the caller holds during the wait.
         if (_next > 0)
@@ -204,11 +204,11 @@ internal sealed class MultiLockAcquisition
         try
         {
             _leases[position] = await redisLock.AcquirePartAsync(_wait.Remaining, _onConflict, _cancellationToken).ConfigureAwait(false);
-            return _leases[position] is null ? MultiLockAttempt.Conflict(redisLock.Name, retryAfter: null) : null;
+            return _leases[position] is null ? new MultiLockConflict(redisLock.Name) : null;
         }
         catch (LockConflictException conflict)
         {
-            return MultiLockAttempt.Conflict(conflict);
+            return MultiLockConflict.From(conflict);
         }
     }
 

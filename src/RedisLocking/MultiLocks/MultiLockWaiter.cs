@@ -18,9 +18,9 @@ namespace RedisLocking.MultiLocks;
 /// </remarks>
 internal sealed class MultiLockWaiter(
     RedisLock[] locks, ILockLease?[] leases, int position, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
-    : Waiter(wait, onConflict, cancellation), IValueTaskSource<MultiLockAttempt?>
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<MultiLockConflict?>
 {
-    private ManualResetValueTaskSourceCore<MultiLockAttempt?> _completion = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<MultiLockConflict?> _completion = new() { RunContinuationsAsynchronously = true };
     private int _position = position;
 
     // Each time the previous lock passes to another waiter in this process, that waiter is expected to request the same next lock as this one.
@@ -35,13 +35,13 @@ internal sealed class MultiLockWaiter(
     /// <summary>Joins the queue of the first lock, and starts the timeout.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="wasJustHeld">Whether Redis has just reported that the lock is held.</param>
-    public ValueTask<MultiLockAttempt?> Start(TimeSpan now, bool wasJustHeld)
+    public ValueTask<MultiLockConflict?> Start(TimeSpan now, bool wasJustHeld)
     {
         if (Wait == TimeSpan.Zero)
             MarkTimedOut();
         Request(wasJustHeld);
         Arm(now);
-        return new ValueTask<MultiLockAttempt?>(this, _completion.Version);
+        return new ValueTask<MultiLockConflict?>(this, _completion.Version);
     }
 
     public override RedisLease[] GetAcquired_NeedsGate() => [.. leases.Take(_position).OfType<RedisLease>()];
@@ -51,7 +51,7 @@ internal sealed class MultiLockWaiter(
         if (attempt.Lease is not { } lease)
         {
             var name = CurrentLock.Name;
-            SetResult(MultiLockAttempt.Conflict(name, attempt.RetryAfter) with { Deadlock = FindDeadlock(name, attempt) });
+            SetResult(new MultiLockConflict(name, attempt.RetryAfter, FindDeadlock(name, attempt)));
             return;
         }
 
@@ -73,15 +73,15 @@ internal sealed class MultiLockWaiter(
         _completion.SetException(failure);
     }
 
-    MultiLockAttempt? IValueTaskSource<MultiLockAttempt?>.GetResult(short token)
+    MultiLockConflict? IValueTaskSource<MultiLockConflict?>.GetResult(short token)
     {
         UnregisterCancellation();
         return _completion.GetResult(token);
     }
 
-    ValueTaskSourceStatus IValueTaskSource<MultiLockAttempt?>.GetStatus(short token) => _completion.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<MultiLockConflict?>.GetStatus(short token) => _completion.GetStatus(token);
 
-    void IValueTaskSource<MultiLockAttempt?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<MultiLockConflict?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
     /// <summary>Returns whether the next lock is due in the acquisition order, and can't share a call with other locks.</summary>
@@ -109,7 +109,7 @@ internal sealed class MultiLockWaiter(
         }
     }
 
-    private void SetResult(MultiLockAttempt? conflict)
+    private void SetResult(MultiLockConflict? conflict)
     {
         Disarm();
         _completion.SetResult(conflict);

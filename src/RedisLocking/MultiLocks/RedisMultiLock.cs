@@ -15,9 +15,7 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
     protected override async ValueTask<MultiLockAttempt> TryAcquireAllAsync(CancellationToken cancellationToken)
     {
         var atomicAttempt = await acquirer.AcquireAllAsync(locks, cancellationToken).ConfigureAwait(false);
-        if (atomicAttempt is { } attempt)
-            return attempt;
-        return await AcquireInOrderAsync(cancellationToken).ConfigureAwait(false);
+        return atomicAttempt ?? await AcquireInOrderAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private ValueTask<MultiLockAttempt> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)

@@ -81,7 +81,9 @@ internal abstract class MultiLock : DistributedLock
 
         var budget = new WaitBudget(_time, wait);
         var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
-        return immediate ?? await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+        if (immediate is not null)
+            return immediate;
+        return await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
@@ -95,12 +97,12 @@ internal abstract class MultiLock : DistributedLock
     /// Tries to acquire all locks in one step. Returns null if the caller must wait, because a lock is held or the store is temporarily
     /// unavailable.
     /// </summary>
-    private async ValueTask<MultiLockAttempt?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
+    private async ValueTask<AcquiredParts?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
     {
         try
         {
             var attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
-            return attempt.Leases is not null ? attempt : null;
+            return attempt.Value as AcquiredParts;
         }
         catch (LockUnavailableException failure) when (wait.Remaining != TimeSpan.Zero && Locks[0].ContinuesWaitingAfter(failure))
         {
@@ -120,11 +122,15 @@ internal abstract class MultiLock : DistributedLock
             var attempt = shared is null
                 ? await AttemptAsync(remaining, onConflict, cancellationToken).ConfigureAwait(false)
                 : await AcquireInOrderAsync(budget, onConflict, cancellationToken, shared).ConfigureAwait(false);
-            if (attempt.FindLostPart() is not { } lost)
-                return attempt.ToLease(Order, wait, onConflict);
+            if (attempt is MultiLockConflict conflict)
+                return conflict.ReturnNullOrThrow(wait, onConflict);
+
+            var acquired = (AcquiredParts)attempt.Value!;
+            if (acquired.FindLostPart() is not { } lost)
+                return acquired.ToLease(Order);
 
             // Waiting for the lost lock while holding the later ones would violate the name order, which prevents deadlocks.
-            await ReleaseUnusedAsync(attempt.Leases!, Order, Order.Length).ConfigureAwait(false);
+            await ReleaseUnusedAsync(acquired.Leases, Order, Order.Length).ConfigureAwait(false);
 
             // A shared part belongs to the enclosing scope, so this call can't acquire it again.
             if (lost is SharedLease || attemptCount >= MaxLostAttempts)
@@ -133,7 +139,7 @@ internal abstract class MultiLock : DistributedLock
             cancellationToken.ThrowIfCancellationRequested();
             remaining = budget.Remaining;
             if (remaining == TimeSpan.Zero)
-                return MultiLockAttempt.Conflict(lost.Name, retryAfter: null).ToLease(Order, wait, onConflict);
+                return new MultiLockConflict(lost.Name).ReturnNullOrThrow(wait, onConflict);
         }
     }
 
@@ -156,7 +162,7 @@ internal abstract class MultiLock : DistributedLock
                 if (lease is null)
                     lease = await Locks[index].AcquirePartAsync(wait.Remaining, onConflict, cancellationToken).ConfigureAwait(false);
                 if (lease is null)
-                    return MultiLockAttempt.Conflict(Locks[index].Name, retryAfter: null);
+                    return new MultiLockConflict(Locks[index].Name);
 
                 leases[index] = lease;
 
@@ -164,11 +170,11 @@ internal abstract class MultiLock : DistributedLock
                 FlowLeases.AddToFlow(lease);
             }
 
-            return MultiLockAttempt.AcquiredInOrder(leases);
+            return new AcquiredParts(leases, WasSequential: true);
         }
         catch (LockConflictException conflict)
         {
-            return MultiLockAttempt.Conflict(conflict);
+            return MultiLockConflict.From(conflict);
         }
         finally
         {
