@@ -40,15 +40,16 @@ public sealed class Command(string program, params IEnumerable<string> arguments
         if (_words[0] != "dotnet")
             RunningTest.RequireTier(TestTier.System, "starts a program");
 
+        // Process.RunAndCaptureTextAsync can't write input, and doesn't kill the program's child processes after a timeout.
         using var process = Start(redirectInput: Input is not null, redirectOutput: true, redirectErrors: true);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync();
-            var errors = process.StandardError.ReadToEndAsync();
+            var reading = process.ReadAllTextAsync();
             if (Input is not null)
                 await process.StandardInput.WriteAsync(Input);
-            await Task.WhenAll(process.WaitForExitAsync(), output, errors).WaitAsync(Timeout);
-            return new CommandResult(process.ExitCode, await output, await errors) { CommandLine = ToString() };
+            await Task.WhenAll(process.WaitForExitAsync(), reading).WaitAsync(Timeout);
+            var (output, errors) = await reading;
+            return new CommandResult(process.ExitCode, output, errors) { CommandLine = ToString() };
         }
         catch (TimeoutException timeout)
         {
@@ -65,7 +66,8 @@ public sealed class Command(string program, params IEnumerable<string> arguments
     public override string ToString() => string.Join(' ', _words);
 
     /// <summary>Starts the program, or a launcher that receives the command line as its last arguments.</summary>
-    internal Process Start(bool redirectInput = false, bool redirectOutput = false, bool redirectErrors = false, string[]? launcher = null)
+    internal Process Start(
+        bool redirectInput = false, bool redirectOutput = false, bool redirectErrors = false, string[]? launcher = null, bool killOnParentExit = false)
     {
         string[] words = [.. launcher ?? [], .. _words];
         var start = new ProcessStartInfo(words[0], words[1..])
@@ -75,6 +77,8 @@ public sealed class Command(string program, params IEnumerable<string> arguments
             RedirectStandardOutput = redirectOutput,
             RedirectStandardError = redirectErrors,
         };
+        if (OperatingSystem.IsLinux())
+            start.KillOnParentExit = killOnParentExit;
         foreach (var (name, value) in Environment)
         {
             if (value is null)

@@ -11,7 +11,7 @@ public static partial class ConsoleLog
     /// <summary>Shuts down the application, which flushes its log, and returns the warnings and errors of the library.</summary>
     public static async Task<IReadOnlyList<string>> StopAndFindLibraryWarningsAsync(this ServerProcess application)
     {
-        ProcessSignals.Terminate(application.Id);
+        application.Terminate();
         await application.WaitForExitAsync();
         return FindLibraryWarnings(application.Log);
     }

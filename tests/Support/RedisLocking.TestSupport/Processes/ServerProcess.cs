@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace RedisLocking.TestSupport;
@@ -7,16 +8,14 @@ namespace RedisLocking.TestSupport;
 public sealed partial class ServerProcess : IRunningServer
 {
     // The server replaces the shell, so the child's PID is the server's PID. A watchdog reads a pipe that only this process holds open. A line
-    // indicates a normal shutdown, and end of file indicates that this process died. (The parent-death signal isn't suitable, because it's tied to
-    // the thread that started the child, and thread pool threads can exit.) The watchdog isn't a child of the server, because PostgreSQL treats the
+    // indicates a normal shutdown, and end of file indicates that this process died. (KillOnParentExit isn't sufficient, because macOS lacks it, and
+    // Linux clears it when a database server changes its user.) The watchdog isn't a child of the server, because PostgreSQL treats the
     // exit of an unknown child as a crash. It ignores SIGHUP, which the kernel sends to an orphaned process group that contains a stopped process.
     private const string LoggingLauncher =
         """log="$1"; shift; exec 3<&0 </dev/null >"$log" 2>&1; ((trap '' HUP; read -r _ <&3 || kill -KILL $$) &); exec "$@" 3<&-""";
 
-    // An interactive program uses standard input itself, so its watchdog instead checks once per second whether this process is still running.
-    private const string InteractiveLauncher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
-            + """</dev/null >/dev/null 2>&1 & exec "$@" """;
+    // PosixSignal has no member for SIGSTOP, but accepts the platform's number.
+    private static readonly PosixSignal SigStop = (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
 
     private readonly Process _process;
     private readonly string? _logFile;
@@ -82,8 +81,7 @@ public sealed partial class ServerProcess : IRunningServer
     public static ServerProcess StartInteractive(Command command, bool redirectErrors = false)
     {
         RequireSystemTier();
-        string[] launcher = ["/bin/sh", "-c", InteractiveLauncher, "sh", $"{Environment.ProcessId}"];
-        return new ServerProcess(command.Start(redirectInput: true, redirectOutput: true, redirectErrors, launcher));
+        return new ServerProcess(command.Start(redirectInput: true, redirectOutput: true, redirectErrors, killOnParentExit: true));
     }
 
     /// <summary>Starts an ASP.NET Core application, and waits until it logs the address that it's listening on.</summary>
@@ -123,16 +121,25 @@ public sealed partial class ServerProcess : IRunningServer
     /// <summary>Stops the server and its child processes by sending SIGQUIT.</summary>
     public Task QuitAsync()
     {
-        if (!HasExited)
-            ProcessSignals.Quit(Id);
+        _process.Signal(PosixSignal.SIGQUIT);
         return WaitForExitAsync();
     }
 
-    /// <inheritdoc/>
-    public void Pause() => ProcessSignals.Pause(GetRunningProcessId());
+    /// <summary>Requests a graceful shutdown by sending SIGTERM.</summary>
+    public void Terminate() => Signal(PosixSignal.SIGTERM);
 
     /// <inheritdoc/>
-    public void Resume() => ProcessSignals.Resume(GetRunningProcessId());
+    public void Pause()
+    {
+        Signal(SigStop);
+
+        // The signal is delivered asynchronously, so the process can still be running.
+        if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(IsStopped, TestTimeouts.LongOperation))
+            throw new TimeoutException($"Process {Id} was sent SIGSTOP and still runs after {TestTimeouts.LongOperation.TotalSeconds} s.");
+    }
+
+    /// <inheritdoc/>
+    public void Resume() => Signal(PosixSignal.SIGCONT);
 
     /// <summary>Kills the process if it's still running.</summary>
     public async ValueTask DisposeAsync()
@@ -168,9 +175,16 @@ public sealed partial class ServerProcess : IRunningServer
     [GeneratedRegex("""Now listening on: (?<address>http://[^\s"]+)[\s"]""", RegexOptions.ExplicitCapture)]
     private static partial Regex ListeningOn();
 
-    private int GetRunningProcessId()
+    private void Signal(PosixSignal signal)
     {
-        ObjectDisposedException.ThrowIf(HasExited, this);
-        return Id;
+        var wasRunning = _process.Signal(signal);
+        ObjectDisposedException.ThrowIf(!wasRunning, this);
+    }
+
+    // The state is the first field after the program's name, which is in parentheses.
+    private bool IsStopped()
+    {
+        var stat = File.ReadAllText($"/proc/{Id}/stat");
+        return stat[stat.LastIndexOf(')') + 2] == 'T';
     }
 }

@@ -66,7 +66,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public async Task StopServerAsync()
     {
         var process = _pods[0].Process;
-        (await Command.RunAsync("sh", ["-c", $"kill -TERM {process.Id}"])).ExitCode.ShouldBe(0);
+        process.Terminate();
         await Eventually.BecomesTrueAsync(() => process.HasExited, "the server has stopped");
         await process.DisposeAsync();
         _pods.RemoveAt(0);

@@ -56,7 +56,7 @@ internal sealed class LockServer : IAsyncDisposable
     /// <summary>Stops the service with SIGTERM.</summary>
     public async Task StopAsync()
     {
-        Redislock.Signal(_process.Id, Redislock.SigTerm);
+        _process.Terminate();
         await _process.WaitForExitAsync().WithTestTimeout();
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -6,7 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Driving;
 
 /// <summary>Runs redislock as a child process that can't outlive the test process.</summary>
-internal sealed partial class Redislock : IAsyncDisposable
+internal sealed class Redislock : IAsyncDisposable
 {
     // Linux signal numbers.
     public const int SigHup = 1;
@@ -107,7 +108,11 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     public void Signal(int signal) => Signal(Id, signal);
 
-    public static void Signal(int process, int signal) => Kill(process, signal).ShouldBe(0);
+    public static void Signal(int processId, int signal)
+    {
+        using var process = Process.GetProcessById(processId);
+        process.Signal((PosixSignal)signal).ShouldBeTrue();
+    }
 
     public void KillImmediately() => _process.Kill();
 
@@ -148,9 +153,6 @@ internal sealed partial class Redislock : IAsyncDisposable
 
         return _errorText.ToString();
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
 
     /// <summary>Represents the exit code and output of a run.</summary>
     internal sealed record Result(int ExitCode, string Output, string Error);
