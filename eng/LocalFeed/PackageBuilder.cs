@@ -63,9 +63,8 @@ internal static partial class PackageBuilder
         start.Environment["DOTNET_TieredPGO"] = "0";
 
         Console.WriteLine("Building the packages. This can take a few minutes.");
-        using var process = Process.Start(start)!;
-        process.WaitForExit();
-        if (process.ExitCode != 0)
+        var status = Process.Run(start);
+        if (status.ExitCode != 0)
             throw new InstallException("The packages couldn't be built. Your project wasn't changed.");
 
         return folder;
