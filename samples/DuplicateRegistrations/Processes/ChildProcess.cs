@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>Represents a child process that is stopped on disposal. Except on Windows, it's also stopped if this process crashes.</summary>
+/// <summary>Represents a child process that is stopped on disposal, or if this process crashes.</summary>
 internal sealed class ChildProcess : IAsyncDisposable
 {
     /// <summary>
     /// A shell script that runs the child and stops it when the shell's standard input closes. That happens when this process closes the stream
-    /// or exits. Signal handlers aren't enough, because they don't run after <c>kill -9</c>.
+    /// or exits. Signal handlers aren't enough, because they don't run after <c>kill -9</c>, and macOS lacks <c>KillOnParentExit</c>.
     /// </summary>
     private const string WatchdogScript = """
         trap '' INT HUP
@@ -47,6 +47,8 @@ internal sealed class ChildProcess : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        if (OperatingSystem.IsWindows())
+            start.KillOnParentExit = true;
 
         // The servers run for seconds and share their cores, so profiling their code and spinning their threads would only delay them.
         start.Environment["DOTNET_TieredPGO"] = "0";
