@@ -29,7 +29,7 @@ internal static class ContentCodings
         if (response.FindHeader(HeaderNames.ContentEncoding) is not { } coding)
             return response;
 
-        using var coded = new MemoryStream(response.Body.GetValueOrDefault().ToArray());
+        using var coded = new ReadOnlyMemoryStream(response.Body.GetValueOrDefault());
         using var decoder = coding.ToUpperInvariant() switch
         {
             "BR" => new BrotliStream(coded, CompressionMode.Decompress),
