@@ -13,7 +13,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// The traits aren't part of a record's name, so a retry whose traits have changed is rejected and never runs the handler again. To reject as few retries
 /// as possible, most traits are compared only for a key that two callers can choose by accident. If the traits change, a request that has
 /// an affected value receives 422 for a response that another version has stored. A new version of <see cref="RequestFingerprint"/> doesn't prevent that,
-/// because version 0.14.0 can't read such a response at all.
+/// because a process of the previous release can't read such a response at all.
 /// </remarks>
 internal static class CallerTraits
 {
