@@ -1,21 +1,24 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Specifies how a request is handled, based on the records of its idempotency key.</summary>
-internal abstract record Verdict
+internal closed record Verdict
 {
     /// <summary>The request runs and stores its response in the specified record.</summary>
     public sealed record Run(RecordAddress Record) : Verdict;
 
+    /// <summary>The request doesn't run, because another request has used its key.</summary>
+    public closed record Duplicate : Verdict;
+
     /// <summary>A previous request stored the specified response.</summary>
-    public sealed record Replay(StoredResponse Response) : Verdict;
+    public sealed record Replay(StoredResponse Response) : Duplicate;
 
     /// <summary>Another request with the key is running.</summary>
     /// <param name="Holder">The fencing token of the request that this one waited for, or null if it's unknown.</param>
-    public sealed record Busy(FencingToken? Holder = null) : Verdict;
+    public sealed record Busy(FencingToken? Holder = null) : Duplicate;
 
     /// <summary>The key was already used for a request with different content.</summary>
-    public sealed record Reused : Verdict;
+    public sealed record Reused : Duplicate;
 
     /// <summary>The stored response belongs to a request with the same content, but with different <see cref="CallerTraits"/>.</summary>
-    public sealed record OtherCaller : Verdict;
+    public sealed record OtherCaller : Duplicate;
 }
