@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Unions;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -18,7 +19,11 @@ internal sealed class Binding
     public static readonly Binding NotInModel = new(parse: null, typeof(string));
 
     private readonly Func<RawValue, object?>? _parse;
+    private readonly Type _type;
     private readonly bool _isBuiltIn;
+
+    // The bindings of the types that a value can have, such as the cases of a union. Null if the value always has the same type.
+    private readonly Binding[]? _alternatives;
 
     // True if the type has both custom formatting and an Equals override, so that a formatted value can be parsed and compared with the original.
     private readonly bool _hasCustomText;
@@ -31,6 +36,7 @@ internal sealed class Binding
     private Binding(Func<RawValue, object?>? parse, Type type)
     {
         _parse = parse;
+        _type = type;
         _isBuiltIn = IsBuiltIn(type);
         if (_isBuiltIn || type == typeof(JsonElement))
             return;
@@ -44,16 +50,66 @@ internal sealed class Binding
             _wrappedField = onlyField;
     }
 
+    private Binding(Func<RawValue, object?>? parse, Binding[] alternatives)
+    {
+        _parse = parse;
+        _type = typeof(object);
+        _alternatives = alternatives;
+    }
+
     public bool HasParser => _parse is not null;
+
+    /// <summary>Gets a value indicating whether the text depends on the type that a value has at run time.</summary>
+    public bool HasAlternatives => _alternatives is not null;
+
+    public static bool IsBuiltIn(Type type)
+    {
+        if (type.IsEnum || type.IsPrimitive || type == typeof(string))
+            return true;
+
+        return type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable));
+    }
+
+    /// <inheritdoc cref="ValueText.HasCustomFormat"/>
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = TrimmingJustification)]
+    public static bool HasOwnText(Type type) => ValueText.HasCustomFormat(type);
+
+    /// <summary>Determines whether the type is a union whose case provides the text.</summary>
+    public static bool IsReplacedByCase(Type type) => UnionTypes.IsUnion(type) && !HasOwnText(type);
+
+    /// <summary>Returns the case of a union that has no text of its own, or null if it has no case. Any other value is returned unchanged.</summary>
+    public static object? Unwrap(object? value) => UnionTypes.Unwrap(value, stopAt: HasOwnText);
 
     /// <summary>Creates the binding for a type, or returns null if its values have no text that can be used in a lock name.</summary>
     /// <param name="type">The type that the handler receives, without <see cref="Nullable"/>.</param>
     /// <param name="parse">Parses a value as model binding does, and can throw or return null. Null if the parser is unknown.</param>
     public static Binding? Create(Type type, Func<RawValue, object?>? parse)
     {
+        if (IsReplacedByCase(type))
+            return CreateForUnion([type], parse);
+
         var binding = new Binding(parse, type);
         var hasText = binding._isBuiltIn || (binding._hasCustomText && binding.HasParser) || binding._wrappedField is not null;
         return hasText ? binding : null;
+    }
+
+    /// <summary>Creates the binding for a union, or returns null unless each of its cases has a text.</summary>
+    /// <param name="types">The union, or its cases.</param>
+    /// <param name="parse">Parses the union. Null if the parser is unknown.</param>
+    public static Binding? CreateForUnion(IEnumerable<Type> types, Func<RawValue, object?>? parse)
+    {
+        Func<RawValue, object?>? parseCase = parse is null ? null : raw => Unwrap(parse(raw));
+        var cases = types.SelectMany(static type => UnionTypes.GetCases(type, stopAt: HasOwnText)).ToList();
+        var bindings = cases.Select(type => Create(type, parseCase)).OfType<Binding>().ToArray();
+        var hasText = cases.Count > 0 && bindings.Length == cases.Count && !cases.Exists(ValueText.IsTuple);
+        return hasText ? new Binding(parseCase, bindings) : null;
+    }
+
+    /// <summary>Creates a binding for bound values, which selects one of <paramref name="bindings"/> by the type of each value.</summary>
+    public static Binding Combine(IEnumerable<Binding> bindings)
+    {
+        Binding[] alternatives = [.. bindings.SelectMany(static binding => binding._alternatives ?? [binding])];
+        return alternatives is [var only] ? only : new Binding(parse: null, alternatives);
     }
 
     /// <summary>Gets the canonical text of a raw value. A value that can't be parsed is returned unchanged.</summary>
@@ -65,19 +121,13 @@ internal sealed class Binding
         return GetText(value, raw.IsJsonLiteral ? SentAs.JsonLiteral : SentAs.String) ?? raw.Text;
     }
 
-    /// <summary>Gets the canonical text of a bound value, or null if the value has no text that identifies it uniquely.</summary>
+    /// <summary>Gets the canonical text of a result of <see cref="Unwrap"/>, or null if the value has no text that identifies it uniquely.</summary>
     public string? GetBoundText(object value) => GetText(value, SentAs.Unknown);
-
-    private static bool IsBuiltIn(Type type)
-    {
-        if (type.IsEnum || type.IsPrimitive || type == typeof(string))
-            return true;
-
-        return type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable));
-    }
 
     private string? GetText(object value, SentAs sentAs)
     {
+        if (_alternatives is not null)
+            return SelectAlternative(_alternatives, value).GetText(value, sentAs);
         if (_isBuiltIn)
             return ValueText.Format(value);
 
@@ -93,6 +143,12 @@ internal sealed class Binding
 
         return _wrappedField?.GetValue(value) is { } inner ? ValueText.Format(inner) : null;
     }
+
+    // A derived type can declare the value with a type that has no binding. Its ToString is then the only text.
+    private static Binding SelectAlternative(Binding[] alternatives, object value) =>
+        Array.Find(alternatives, binding => binding._type == value.GetType())
+        ?? Array.Find(alternatives, binding => binding._type.IsInstanceOfType(value))
+        ?? Verbatim;
 
     private bool RoundTrips(object value, string text, bool isJsonLiteral) =>
         value.Equals(TryParse(new RawValue(text, CultureInfo.InvariantCulture, isJsonLiteral)));

@@ -68,6 +68,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     /// <summary>Gets a value indicating whether the endpoint serves no locked HTTP method, so that it doesn't have to provide any value.</summary>
     public bool IsExcluded { get; init; }
 
+    /// <summary>Gets a value indicating whether the placeholders produce an idempotency key instead of a lock name.</summary>
+    public bool IsForKey { get; init; }
+
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
     /// <summary>Gets a value indicating whether MVC filters run after the values are first read, and before they're checked.</summary>
@@ -125,14 +128,14 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
         var found = new JsonBindings(Json, IsOtherSerializer).Find(body, path);
         if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
-            return found;
+            return KeepStoredKeys(found);
 
         // Predict the value with the minimal API options, and use the FastEndpoints converters only for the bound value. The predicted value is part of
         // idempotency keys that are already stored, so its format must not change.
         var acceptedType = endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object);
         var acceptedBody = new HandlerInput(Name: "", acceptedType, Source: "body");
         var prediction = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(acceptedBody, path).Binding;
-        return found with { Binding = prediction == Binding.NotInModel ? null : prediction };
+        return KeepStoredKeys(found with { Binding = prediction == Binding.NotInModel ? null : prediction });
     }
 
     /// <summary>Determines how the handler receives a route, query, header, or form value.</summary>
@@ -158,7 +161,14 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         // The handlers of a page can declare different types. Prefer one that parses the value.
         var predictions = matches.ConvertAll(match => Predict(match.Input, match.Keys));
         var preferred = predictions.Find(static prediction => prediction.Binding is { HasParser: true }) ?? predictions[0];
-        return preferred with { Bound = boundInputs };
+        return KeepStoredKeys(preferred with { Bound = boundInputs });
+    }
+
+    // Stored idempotency keys contain the value of a union as the client sent it. With another spelling, a retry wouldn't find its stored response.
+    private HandlerValue KeepStoredKeys(HandlerValue value)
+    {
+        var dependsOnUnion = value.IsInUnion || value.Binding is { HasAlternatives: true };
+        return IsForKey && dependsOnUnion ? value with { Binding = null } : value;
     }
 
     // Parameters have the fewest keys, so they're sorted before model properties.
@@ -286,22 +296,4 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private T GetOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
         where T : class => services.GetRequiredService<IOptions<T>>().Value;
-}
-
-/// <summary>Describes how a handler receives the value of a placeholder.</summary>
-/// <param name="Binding">Predicts the value before model binding. Null if its parser is unknown.</param>
-/// <param name="Locations">The locations that model binding searches, in order. Empty if they're the same as the placeholder's.</param>
-/// <param name="Bound">The inputs that contain the value after model binding, with parameters first. Empty if they aren't accessible.</param>
-internal sealed record HandlerValue(Binding? Binding, ValueLocation[] Locations, BoundInput[] Bound)
-{
-    public static readonly HandlerValue Unknown = new(Binding: null, Locations: [], Bound: []);
-
-    /// <summary>A part of the JSON body that a placeholder can't read: a property of list elements, the keys of a dictionary, or tuples.</summary>
-    public static readonly HandlerValue Unreadable = new(Binding.NotInModel, Locations: [], Bound: []) { IsUnreadable = true };
-
-    /// <summary>Gets a value indicating whether this is <see cref="Unreadable"/>.</summary>
-    public bool IsUnreadable { get; private init; }
-
-    /// <summary>Gets a value indicating whether only the bound JSON model provides the value, because it's a list or a computed property.</summary>
-    public bool NeedsBoundValue { get; init; }
 }

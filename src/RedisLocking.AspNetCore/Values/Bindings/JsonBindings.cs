@@ -1,8 +1,9 @@
 using System.Collections;
-using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Core.Requests.Policies;
+using RedisLocking.Core.Unions;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -11,15 +12,14 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="isOtherSerializer">Whether model binding uses another serializer, whose converters and property names aren't in these options.</param>
 internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSerializer)
 {
-    // Copy the application's options, because a JsonSerializerOptions instance becomes read-only when it's first used.
-    private readonly JsonSerializerOptions _json = new(options);
+    private readonly JsonContracts _contracts = new(options);
 
     /// <summary>Determines how the handler receives the value at a path such as <c>user.email</c>.</summary>
     public HandlerValue Find(HandlerInput body, string path)
     {
         try
         {
-            return Find(body, path.Split('.'), inputProperty: null);
+            return Find(new Position(body, [new JsonDeclaration(body.Type)], IsInUnion: false), path.Split('.'));
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
         {
@@ -35,7 +35,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
 
         try
         {
-            var corrected = PlaceholderCorrection.FindPath(body.Type, path, GetDeserializedProperties, type => !IsObject(type));
+            var corrected = PlaceholderCorrection.FindPath(new JsonDeclaration(body.Type), path, GetDeserializedProperties, value => !IsObject(value));
             return corrected is not null && Find(body, corrected).Binding is { } binding && binding != Binding.NotInModel ? corrected : null;
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
@@ -43,7 +43,10 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
             return null; // System.Text.Json has no valid contract for a type on the path.
         }
 
-        bool IsObject(Type type) => _json.GetTypeInfo(type).Kind is JsonTypeInfoKind.Object;
+        IEnumerable<(string, JsonDeclaration)> GetDeserializedProperties(JsonDeclaration owner) =>
+            from property in _contracts.GetCases([owner]).SelectMany(_contracts.GetProperties)
+            where !property.Declaration.IsComputed
+            select (property.Name, property.Declaration);
     }
 
     // Every serializer reads a GUID or a number in the same way.
@@ -65,116 +68,130 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         }
     }
 
-    // Multiple derived types can declare a property with the same name, so the type of the model selects one.
-    private static object? ReadProperty(object model, List<JsonPropertyInfo> candidates)
+    // Multiple types can have a member with the same name. The model's own type takes precedence, because its member can hide an inherited one.
+    private static object? ReadMember(object? model, List<JsonMember> members)
     {
-        foreach (var property in candidates)
-        {
-            if (property.DeclaringType.IsInstanceOfType(model))
-                return property.Get is { } get ? get(model) : ReadIgnoredProperty(model, property);
-        }
+        if (model is null)
+            return null;
 
-        return null;
+        var member = members.Find(candidate => candidate.Owner == model.GetType()) ?? members.Find(candidate => candidate.Owner.IsInstanceOfType(model));
+        return member?.Read(model);
     }
 
-    // The contract has no getter for a property with [JsonIgnore], but the handler can read it.
-    private static object? ReadIgnoredProperty(object model, JsonPropertyInfo property) =>
-        property.AttributeProvider is PropertyInfo { CanRead: true } readable ? readable.GetValue(model) : null;
+    private static HandlerValue CreateMixedTypesError(IEnumerable<JsonDeclaration> declarations)
+    {
+        var typeNames = string.Join(", ", declarations.Select(static declaration => FormatName(declaration.ValueType)).Distinct(StringComparer.Ordinal));
+        return HandlerValue.Ambiguous($"whose path leads to different types ({typeNames}), depending on the union case or derived type");
+    }
 
-    private static bool IsDeserialized(JsonPropertyInfo property) =>
-        property.Set is not null || (property.Get is not null && property.AssociatedParameter is not null);
+    private static string FormatName(Type type) =>
+        type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(FormatName))}>" : type.Name;
 
-    /// <summary>Follows a path from an input, one name per recursive call.</summary>
-    /// <param name="input">The value that the path has reached.</param>
-    /// <param name="names">The names that remain in the path.</param>
-    /// <param name="inputProperty">The property that contains <paramref name="input"/>. Null for the body and for a dictionary entry.</param>
-    private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? inputProperty)
+    private bool IsObject(JsonDeclaration declaration) => _contracts.GetKind(declaration) is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary;
+
+    /// <summary>Follows a path, one name per recursive call.</summary>
+    private HandlerValue Find(Position position, string[] names)
     {
         if (names is not [var name, .. var remainingNames])
-        {
-            return FindElementType(input, inputProperty) is { } elementType
-                ? DescribeValue(input.ForAllElements(elementType), property: null)
-                : DescribeValue(input, inputProperty);
-        }
+            return DescribeListOrValue(position);
 
+        // A scalar case of a union lacks the member, like any other case without it.
+        var owners = _contracts.GetCases(position.Declarations);
+        var isUnion = !owners.SequenceEqual(position.Declarations);
+        if (isUnion)
+            owners.RemoveAll(static owner => Binding.IsBuiltIn(owner.ValueType));
+
+        var kinds = owners.ConvertAll(_contracts.GetKind);
+        if (kinds.Contains(JsonTypeInfoKind.Dictionary) && name.Equals(nameof(IDictionary.Keys), StringComparison.OrdinalIgnoreCase))
+            return HandlerValue.Unreadable;
+
+        var members = owners.SelectMany(owner => _contracts.FindMembers(owner, name)).ToList();
+        if (members is not [var first, ..])
+            return DescribeMissingMember(owners, kinds);
+        if (kinds.Contains(JsonTypeInfoKind.Enumerable))
+            return CreateMixedTypesError(owners);
+
+        var isInUnion = isUnion || position.IsInUnion;
+        if (isInUnion && owners.Find(owner => _contracts.GetKind(owner) is JsonTypeInfoKind.None) is { } opaque)
+            return HandlerValue.Ambiguous($"whose path leads through {FormatName(opaque.ValueType)} in one union case, and its converter hides its properties");
+
+        var input = position.Input.ForNestedValue(first.Name, first.Declaration.Type, model => ReadMember(UnionTypes.Unwrap(model), members));
+        return Find(new Position(input, members.ConvertAll(static member => member.Declaration), isInUnion), remainingNames);
+    }
+
+    private HandlerValue DescribeMissingMember(List<JsonDeclaration> owners, List<JsonTypeInfoKind> kinds)
+    {
         // The properties of a value with a custom converter are unknown.
-        var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
-        if (inputProperty?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
-            return HandlerValue.Unknown;
-
-        if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } entryType })
-        {
-            if (name.Equals(nameof(IDictionary.Keys), StringComparison.OrdinalIgnoreCase))
-                return HandlerValue.Unreadable;
-
-            var entryInput = input.ForNestedValue(name, entryType, dictionary => (dictionary as IDictionary)?[name]);
-            return Find(entryInput, remainingNames, inputProperty: null);
-        }
-
-        var properties = GetPropertiesIncludingDerived(contract);
-        var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        var candidates = properties.FindAll(candidate => candidate.Name.Equals(name, comparison));
-        if (candidates is [var property, ..])
-        {
-            var propertyInput = input.ForNestedValue(property.Name, property.PropertyType, model => ReadProperty(model, candidates));
-            return Find(propertyInput, remainingNames, property);
-        }
-
-        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static candidate => candidate.IsExtensionData);
+        var hasExtensionData = owners.SelectMany(_contracts.GetProperties).Any(static member => member.Declaration.Property!.IsExtensionData);
+        var mayHaveUnknownProperties = isOtherSerializer || hasExtensionData || kinds.Contains(JsonTypeInfoKind.None);
         if (mayHaveUnknownProperties)
             return HandlerValue.Unknown;
 
-        return contract.Kind is JsonTypeInfoKind.Enumerable ? HandlerValue.Unreadable : HandlerValue.Unknown with { Binding = Binding.NotInModel };
+        return kinds.Contains(JsonTypeInfoKind.Enumerable) ? HandlerValue.Unreadable : HandlerValue.Unknown with { Binding = Binding.NotInModel };
     }
 
-    // Omits the properties that never receive a value from the JSON, such as those with [JsonIgnore].
-    private IEnumerable<(string Name, Type Type)> GetDeserializedProperties(Type type) =>
-        from property in GetPropertiesIncludingDerived(_json.GetTypeInfo(type))
-        where IsDeserialized(property)
-        select (property.Name, Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
-
-    private List<JsonPropertyInfo> GetPropertiesIncludingDerived(JsonTypeInfo contract)
+    private HandlerValue DescribeListOrValue(Position position)
     {
-        var derivedContracts = contract.PolymorphismOptions?.DerivedTypes.Select(derived => _json.GetTypeInfo(derived.DerivedType)) ?? [];
-        return derivedContracts.Prepend(contract).SelectMany(static type => type.Properties).ToList();
+        var cases = _contracts.GetCases(position.Declarations, stopAt: Binding.HasOwnText);
+        var elements = cases.Select(_contracts.FindElement).OfType<JsonDeclaration>().ToList();
+        if (elements is not [var first, ..])
+            return DescribeValue(position);
+        if (elements.Count < cases.Count)
+            return CreateMixedTypesError(cases);
+
+        var list = position.Input.ForNestedValue(nameof(IUnion.Value), cases[0].Type, Binding.Unwrap);
+        return DescribeValue(position with { Input = list.ForAllElements(first.Type), Declarations = elements });
     }
 
-    private Type? FindElementType(HandlerInput input, JsonPropertyInfo? property)
+    private HandlerValue DescribeValue(Position position)
     {
-        var mayBeList = property?.CustomConverter is null && input.Type.IsAssignableTo(typeof(IEnumerable));
-        return mayBeList && _json.GetTypeInfo(input.Type) is { Kind: JsonTypeInfoKind.Enumerable } list ? list.ElementType : null;
-    }
+        var (input, declarations, isInUnion) = position;
+        var bindings = declarations.ConvertAll(CreateBinding);
+        var withoutText = declarations.Where((_, index) => bindings[index] is null).ToList();
+        if (withoutText.Find(static declaration => Binding.IsReplacedByCase(declaration.ValueType)) is { } union)
+            return HandlerValue.Ambiguous($"whose value is the union {FormatName(union.ValueType)}, and not each of its cases is a single value");
 
-    private HandlerValue DescribeValue(HandlerInput input, JsonPropertyInfo? property)
-    {
-        var type = Nullable.GetUnderlyingType(input.Type) ?? input.Type;
-        var contract = GetContract(input.Type, property);
-        var lenient = TextParsers.Find(type);
-        var isPlainString = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
-        Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
-        var binding = isPlainString ? Binding.Verbatim : Binding.Create(type, parse);
+        // A string "07" and a number 7 have different names. Derived types can mix single values, which are each locked as the handler receives them.
+        var hasMultipleTypes = declarations.DistinctBy(static declaration => declaration.ValueType).Count() > 1;
+        var mixesValuesWithObjects = withoutText.Count < declarations.Count
+            && withoutText.Exists(declaration => _contracts.GetKind(declaration) is not JsonTypeInfoKind.None);
+        if ((hasMultipleTypes && isInUnion) || mixesValuesWithObjects)
+            return CreateMixedTypesError(declarations);
 
         // If the bound value has no text, only the raw request could provide it, which isn't possible for a list or a computed property.
-        var hasText = binding is not null && !ValueText.IsTuple(type);
-        var isComputed = property is not null && !IsDeserialized(property);
+        var binding = bindings[0];
+        var hasText = binding is not null && !declarations.Exists(static declaration => ValueText.IsTuple(declaration.ValueType));
+        var isComputed = declarations.Exists(static declaration => declaration.IsComputed);
         var needsBoundValue = (input.IsList || isComputed) && !isOtherSerializer;
         if (!hasText && needsBoundValue)
             return HandlerValue.Unreadable;
 
         // If model binding uses another serializer, its result can be predicted only for plain strings, GUIDs, and numbers.
-        var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
-        BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
-        return new HandlerValue(isPredictable ? binding : null, Locations: [], bound) { NeedsBoundValue = needsBoundValue };
+        var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(declarations[0].ValueType);
+        BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, Binding.Combine(bindings.OfType<Binding>()), keys: [])];
+        return new HandlerValue(isPredictable ? binding : null, Locations: [], bound) { NeedsBoundValue = needsBoundValue, IsInUnion = isInUnion };
     }
 
-    // The converter of a property takes precedence over the converters in the options.
-    private JsonTypeInfo GetContract(Type type, JsonPropertyInfo? property)
+    private Binding? CreateBinding(JsonDeclaration declaration)
     {
-        if (property?.CustomConverter is not { } converter)
-            return _json.GetTypeInfo(type);
+        var type = declaration.ValueType;
+        var contract = _contracts.GetContract(declaration);
+        var isPlainString = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+        if (isPlainString)
+            return Binding.Verbatim;
 
-        var withConverter = new JsonSerializerOptions(_json);
-        withConverter.Converters.Insert(0, converter);
-        return withConverter.GetTypeInfo(type);
+        var lenient = TextParsers.Find(type);
+        Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
+        if (!Binding.IsReplacedByCase(type))
+            return Binding.Create(type, parse);
+
+        var cases = _contracts.GetCases([declaration], stopAt: Binding.HasOwnText);
+        return Binding.CreateForUnion(cases.Select(static unionCase => unionCase.Type), parse);
     }
+
+    /// <summary>Represents the value that a path has reached.</summary>
+    /// <param name="Input">Reads the value from the handler's arguments.</param>
+    /// <param name="Declarations">The declarations of the value. The first one predicts the lock name before model binding.</param>
+    /// <param name="IsInUnion">Whether the path has passed through a union.</param>
+    private sealed record Position(HandlerInput Input, List<JsonDeclaration> Declarations, bool IsInUnion);
 }
