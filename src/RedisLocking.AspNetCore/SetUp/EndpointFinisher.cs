@@ -36,8 +36,11 @@ internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteSele
         return isOriginal ? AddMinimalApiCheck(endpoint) : endpoint;
     }
 
-    private Endpoint AddMinimalApiCheck(Endpoint endpoint) =>
-        endpoints.FindWithFilter(endpoint)?.RequestDelegate is { } filtered
-            ? endpoint.With(MinimalApiFilter.HideErrorStatus(filtered), new ArgumentCheckMetadata())
-            : endpoint;
+    private Endpoint AddMinimalApiCheck(Endpoint endpoint)
+    {
+        if (endpoints.FindWithFilter(endpoint) is not { RequestDelegate: { } run } filtered)
+            return endpoint;
+
+        return endpoint.With(MinimalApiFilter.Find(filtered)!.Wrap(run, filtered.Metadata), new ArgumentCheckMetadata());
+    }
 }
