@@ -12,7 +12,7 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     private static readonly Type[] EndpointDimensions =
     [
         typeof(Hosting), typeof(Routing), typeof(Attachment), typeof(Pipeline), typeof(Binding), typeof(Filtering), typeof(Container),
-        typeof(Shape), typeof(Kind), typeof(WhenMissing), typeof(Accepts), typeof(ReturnValue), typeof(Entrance),
+        typeof(EndpointCode), typeof(Shape), typeof(BodyModel), typeof(Kind), typeof(WhenMissing), typeof(Accepts), typeof(ReturnValue), typeof(Entrance),
     ];
 
     [Fact]
@@ -20,6 +20,9 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
 
     [Fact]
     public void No_handler_runs_without_a_lock_if_its_value_is_missing_or_null() => ShouldNotFind(Fault.RunsWithoutValue);
+
+    [Fact]
+    public void Asynchronous_validator_runs_under_the_lock_of_the_value_that_the_handler_receives() => ShouldNotFind(Fault.ValidatesUnlocked);
 
     [Fact]
     public void Handler_runs_unlocked_after_a_startup_warning_only_in_permitted_cases() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);

@@ -20,6 +20,8 @@ internal static class Frameworks
         services.AddRouting().AddRequestDecompression();
         if (application.HasOpenApi)
             services.AddOpenApi();
+        if (application.Filtering is Filtering.AsyncValidator)
+            services.AddValidation();
         if (application.HasPages || application.UsesMvcRouter || application.Hosting is Hosting.Blazor)
             AddDataProtection(services);
 

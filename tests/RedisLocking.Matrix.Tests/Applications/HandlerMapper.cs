@@ -130,10 +130,10 @@ internal sealed class HandlerMapper(Plan plan, Assembly handlers, CallCounts cal
         foreach (var endpoint in plan.Endpoints)
         {
             var type = handlers.GetType(endpoint.Name, throwOnError: true)!;
-            var handler = (Delegate)type.GetProperty("Handler")!.GetValue(null)!;
+            var map = type.GetMethod("Map")!.CreateDelegate<Func<IEndpointRouteBuilder, string, RouteHandlerBuilder>>();
             foreach (var prefix in prefixes)
             {
-                var builder = target.MapPost(endpoint.GetRoutePattern(prefix), handler).DisableAntiforgery();
+                var builder = map(target, endpoint.GetRoutePattern(prefix)).DisableAntiforgery();
                 AddConventionAndFilter(builder);
                 AttachToEndpoint(builder, type);
             }
@@ -143,7 +143,7 @@ internal sealed class HandlerMapper(Plan plan, Assembly handlers, CallCounts cal
     private void AddConventionAndFilter(IEndpointConventionBuilder builder)
     {
         builder.Add(endpoint => calls.Record($"convention of {(endpoint as RouteEndpointBuilder)?.RoutePattern.RawText}"));
-        if (_application.Filtering is Filtering.NoFilter)
+        if (_application.Filtering is Filtering.NoFilter or Filtering.AsyncValidator)
             return;
 
         builder.AddEndpointFilterFactory((_, next) =>

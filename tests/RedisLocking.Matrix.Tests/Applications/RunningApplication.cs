@@ -17,6 +17,9 @@ internal sealed partial record RequestOutcome(int Status, string? ContentType, s
     /// <summary>Gets the names of the locks that the handler held.</summary>
     public string[] HeldLocks { get; init; } = [];
 
+    /// <summary>Gets the names of the locks that the asynchronous validator held.</summary>
+    public string[] ValidatorLocks { get; init; } = [];
+
     public bool IsAccepted => Status is >= 200 and < 400;
 
     public bool Matches(RequestOutcome other) =>
@@ -103,6 +106,6 @@ internal sealed class RunningApplication : IAsyncDisposable
     {
         var values = _probe.TakeValues();
         var filterCalls = _probe.TakeFilterCalls();
-        return new(status, contentType, body, values, filterCalls) { HeldLocks = _probe.TakeHeldLocks() };
+        return new(status, contentType, body, values, filterCalls) { HeldLocks = _probe.TakeHeldLocks(), ValidatorLocks = _probe.TakeValidatorLocks() };
     }
 }

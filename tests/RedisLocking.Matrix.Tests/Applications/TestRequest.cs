@@ -102,7 +102,20 @@ internal sealed partial class TestRequest
         else if (carrier.IsForm())
             _form.Add((key, value));
         else if (carrier.IsJson())
-            _json = CreateJson(carrier, value);
+            _json = SelectCase(CreateJson(carrier, value));
+    }
+
+    // Adds the property that selects the union case or the derived type. The spellings are distributed over both.
+    private string SelectCase(string json)
+    {
+        var caseName = _cell.Spelling is Spelling.Documented or Spelling.Rare ? "First" : "Second";
+        var property = _cell.Endpoint.Body switch
+        {
+            BodyModel.Union => $"\"{caseName}\":true,",
+            BodyModel.ClosedHierarchy => $"\"$type\":\"{_cell.Endpoint.Name}{caseName}\",",
+            _ => "",
+        };
+        return json.Insert(json.IndexOf('{') + 1, property);
     }
 
     private string CreateJson(Carrier carrier, string value)

@@ -60,13 +60,19 @@ internal enum Filtering
     /// <summary>A filter factory that creates no filter, as <c>AddValidation</c> does for a handler that has nothing to validate.</summary>
     EmptyFactory,
     EndpointFilter,
+
+    /// <summary><c>AddValidation</c>, with an asynchronous validator on the parameter of each handler.</summary>
+    AsyncValidator,
 }
+
+/// <summary>Specifies which code binds the parameters of a minimal API and writes its result.</summary>
+internal enum EndpointCode { CompiledAtRunTime, SourceGenerated }
 
 internal enum Container { BuiltIn, Autofac }
 
 /// <summary>Contains the matrix coordinates that all endpoints of one application share.</summary>
 internal sealed record ApplicationCell(
-    Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding, Filtering Filtering, Container Container)
+    Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding, Filtering Filtering, Container Container, EndpointCode Code)
 {
     public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
 
@@ -106,5 +112,5 @@ internal sealed record ApplicationCell(
         _ => "",
     };
 
-    public override string ToString() => $"{Hosting}, {Routing}, {Attachment}, {Pipeline}, {Binding}, {Filtering}, {Container}";
+    public override string ToString() => $"{Hosting}, {Routing}, {Attachment}, {Pipeline}, {Binding}, {Filtering}, {Container}, {Code}";
 }

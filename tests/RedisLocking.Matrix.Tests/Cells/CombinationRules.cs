@@ -4,10 +4,10 @@ namespace RedisLocking.Matrix.Tests.Cells;
 internal static class CombinationRules
 {
     public static bool IsValid(ApplicationCell application) =>
-        CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application);
+        CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application) && CanGenerate(application);
 
     public static bool IsValid(EndpointCell endpoint) =>
-        CanDeclare(endpoint) && CanDeclareList(endpoint) && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
+        CanDeclare(endpoint) && CanDeclareList(endpoint) && CanDeclareBody(endpoint) && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
 
     public static bool IsValid(RequestCell request)
     {
@@ -52,9 +52,32 @@ internal static class CombinationRules
         (_, var binding) => binding is not Binding.AllJsonSettings,
     };
 
-    private static bool CanFilter(ApplicationCell application) =>
-        application.Filtering is Filtering.NoFilter
-        || application.Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.AttributeRoutes or Hosting.ConventionalRoutes;
+    private static bool CanFilter(ApplicationCell application) => application.Filtering switch
+    {
+        Filtering.NoFilter => true,
+
+        // MVC doesn't call asynchronous validators.
+        Filtering.AsyncValidator => application.Hosting is Hosting.MinimalApi,
+        _ => application.Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.AttributeRoutes or Hosting.ConventionalRoutes,
+    };
+
+    private static bool CanGenerate(ApplicationCell application) =>
+        application.Code is EndpointCode.CompiledAtRunTime || application.Hosting is Hosting.MinimalApi;
+
+    private static bool CanDeclareBody(EndpointCell endpoint)
+    {
+        var application = endpoint.Application;
+        var usesSystemTextJson = (application.Hosting is Hosting.MinimalApi || application.HasControllers) && application.Binding is not Binding.Newtonsoft;
+        return endpoint.Body switch
+        {
+            BodyModel.Class => true,
+            _ when endpoint.Shape is not Shape.JsonBody || !usesSystemTextJson => false,
+
+            // A union of a list and a single value fails at startup, and the lowering code needs a string.
+            BodyModel.UnionValue => endpoint.Kind is not Kind.NumberList && application.Binding is not (Binding.LoweringSetter or Binding.LoweringConverter),
+            _ => true,
+        };
+    }
 
     private static bool CanReturn(EndpointCell endpoint) =>
         endpoint.Returns is ReturnValue.PlainText || endpoint.Application.Hosting is Hosting.MinimalApi || endpoint.Application.HasControllers;
@@ -67,6 +90,8 @@ internal static class CombinationRules
 
     private static bool CanDeclare(EndpointCell endpoint) => (endpoint.Application.Hosting, endpoint.Shape) switch
     {
+        // The source generator doesn't bind a form to a model.
+        (_, Shape.FormModel) when endpoint.Application.Code is EndpointCode.SourceGenerated => false,
         (Hosting.Blazor, Shape.Header or Shape.JsonBody or Shape.Model) => false,
         (Hosting.Blazor, Shape.QueryParameter or Shape.Parameter) => endpoint.Kind is not Kind.Enumeration,
 

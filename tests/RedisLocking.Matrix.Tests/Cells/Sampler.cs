@@ -21,14 +21,15 @@ internal sealed class Sampler(int seed)
            from binding in Enum.GetValues<Binding>()
            from filtering in Enum.GetValues<Filtering>()
            from container in Enum.GetValues<Container>()
-           let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding, filtering, container)
+           from code in Enum.GetValues<EndpointCode>()
+           let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding, filtering, container, code)
            where CombinationRules.IsValid(application)
            select application,
     ];
 
     private readonly Random _random = new(seed);
 
-    public List<Plan> CreatePlans() => [.. CreateBindingPlans(), .. CreateRoutingPlans(), .. CreateSideEffectPlans()];
+    public List<Plan> CreatePlans() => [.. CreateBindingPlans(), .. CreateRoutingPlans(), .. CreateSideEffectPlans(), .. CreateBodyPlans()];
 
     /// <summary>Crosses hosting, binding, shape, missing value and carrier. Each application has a lock on every route.</summary>
     private IEnumerable<Plan> CreateBindingPlans()
@@ -62,19 +63,33 @@ internal sealed class Sampler(int seed)
         }
     }
 
-    /// <summary>Crosses hosting, filtering and return value. Each application also has a list, and an enumeration in a JSON body.</summary>
+    /// <summary>Crosses hosting, filtering, endpoint code and return value. Each application also has a list, and an enumeration in a JSON body.</summary>
     private IEnumerable<Plan> CreateSideEffectPlans()
     {
         var candidates = Applications.Where(cell =>
             cell is { Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
-        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
+        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering, cell.Code)))
         {
             var validating = GetEndpoints(application).Where(cell => cell.ValidatesFirst).ToArray();
             var lists = PickOnePerKey(validating.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
             var enumerations = PickOnePerKey(validating.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
             var endpoints = AssignNames(lists.Union(enumerations));
             yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => GetPlainRequests(endpoint).Union(GetLateBoundRequests(endpoint)))]);
+        }
+    }
+
+    /// <summary>Crosses hosting, endpoint code, validation and body model, for single values, lists, and models that change their value.</summary>
+    private IEnumerable<Plan> CreateBodyPlans()
+    {
+        var candidates = Applications.Where(cell =>
+            cell is { Hosting: Hosting.MinimalApi or Hosting.ApiControllers, Binding: Binding.Default or Binding.LoweringSetter }
+                and { SharesTemplate: false, OmitsSecondRoute: false });
+        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Binding, cell.Code, cell.Filtering is Filtering.AsyncValidator)))
+        {
+            var withBody = GetEndpoints(application).Where(cell => cell.Shape is Shape.JsonBody);
+            var endpoints = AssignNames(PickOnePerKey(withBody, cell => (cell.Body, cell.Kind is Kind.NumberList)));
+            yield return new(application, endpoints, [.. endpoints.SelectMany(PickRequestsForEveryEncoding)]);
         }
     }
 
@@ -117,7 +132,8 @@ internal sealed class Sampler(int seed)
            from whenMissing in Enum.GetValues<WhenMissing>()
            from accepts in Enum.GetValues<Accepts>()
            from returns in Enum.GetValues<ReturnValue>()
-           let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns)
+           from body in Enum.GetValues<BodyModel>()
+           let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns, body)
            where CombinationRules.IsValid(endpoint)
            select endpoint,
     ];

@@ -10,12 +10,15 @@ internal static class HandlerCompiler
 {
     private const string Usings = """
         using System;
+        using System.Text.Json.Serialization;
         using System.Threading;
         using System.Threading.Tasks;
+        using Microsoft.AspNetCore.Builder;
         using Microsoft.AspNetCore.Http;
         using Microsoft.AspNetCore.Mvc;
         using Microsoft.AspNetCore.Mvc.RazorPages;
         using Microsoft.AspNetCore.Razor.Hosting;
+        using Microsoft.AspNetCore.Routing;
         using RedisLocking;
         using RedisLocking.Matrix.Tests.Handlers;
         using Blazor = Microsoft.AspNetCore.Components;
@@ -23,10 +26,12 @@ internal static class HandlerCompiler
 
     private static readonly string[] ReferencedAssemblyPrefixes =
     [
-        "System.Private.CoreLib", "System.Runtime.dll", "System.Collections.dll", "System.Linq.Expressions", "Microsoft.Extensions.Primitives",
-        "Microsoft.AspNetCore.Antiforgery", "Microsoft.AspNetCore.Components", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Mvc",
-        "Microsoft.AspNetCore.Razor", "Microsoft.AspNetCore.Routing", "FastEndpoints", "FluentValidation", "RedisLocking.Abstractions", "RedisLocking.Matrix",
+        "System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Net.Http.Headers", "FastEndpoints", "FluentValidation",
+        "RedisLocking.Abstractions", "RedisLocking.Matrix",
     ];
+
+    private static readonly CSharpParseOptions ParseOptions =
+        CSharpParseOptions.Default.WithFeatures([new("InterceptorsNamespaces", "Microsoft.AspNetCore.Http.Generated")]);
 
     private static readonly CSharpCompilation EmptyCompilation = CSharpCompilation.Create(
         "Handlers",
@@ -35,13 +40,17 @@ internal static class HandlerCompiler
             .Select(path => MetadataReference.CreateFromFile(path)),
         options: new(OutputKind.DynamicallyLinkedLibrary, concurrentBuild: false));
 
-    public static Assembly Compile(IEnumerable<EndpointCell> endpoints)
+    public static Assembly Compile(Plan plan)
     {
-        var sources = endpoints.Select(endpoint => new HandlerSource(endpoint)).ToList();
+        var sources = plan.Endpoints.Select(endpoint => new HandlerSource(endpoint)).ToList();
         var text = string.Join('\n', [Usings, .. sources.Select(source => source.AssemblyAttributes), .. sources.Select(source => source.Types)]);
 
+        Compilation compilation = EmptyCompilation.AddSyntaxTrees(CSharpSyntaxTree.ParseText(text, ParseOptions));
+        if (plan.Application.Code is EndpointCode.SourceGenerated)
+            compilation = EndpointGenerator.AddGeneratedEndpoints(compilation, ParseOptions);
+
         using var image = new MemoryStream();
-        var result = EmptyCompilation.AddSyntaxTrees(CSharpSyntaxTree.ParseText(text)).Emit(image);
+        var result = compilation.Emit(image);
         if (!result.Success)
             throw new InvalidOperationException($"{result.Diagnostics.First(diagnostic => diagnostic.Severity is DiagnosticSeverity.Error)}\n{text}");
         return Assembly.Load(image.ToArray());

@@ -30,7 +30,15 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     // A FastEndpoints handler always has a model.
     private bool DeclaresModelClass => HasModel || _application.Hosting is Hosting.FastEndpoints;
 
-    private string Value => HasModel ? "input?.ItemId" : "itemId";
+    private string Value => endpoint.Body switch
+    {
+        BodyModel.Union or BodyModel.ClosedHierarchy =>
+            $"input switch {{ {_name}First first => (object)first.ItemId, {_name}Second second => second.ItemId, _ => null }}",
+        BodyModel.UnionValue => "input?.ItemId.Value",
+        _ => HasModel ? "input?.ItemId" : "itemId",
+    };
+
+    private string Validator => _application.Filtering is Filtering.AsyncValidator ? "[RecordingValidator]" : "";
 
     private string ReturnType => endpoint.Returns switch
     {
@@ -43,7 +51,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         ? [endpoint.GetRoutePattern(), endpoint.GetRoutePattern("/again")]
         : [endpoint.GetRoutePattern()];
 
-    private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
+    private string Parameter => $"{Validator} {Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
 
     /// <summary>Gets the binding attribute of the parameter. It's omitted if the framework finds the value without it.</summary>
     private string Source => (endpoint.Shape, _application.Hosting) switch
@@ -58,13 +66,35 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         _ => "",
     };
 
-    private string Model => !DeclaresModelClass ? "" : $$"""
+    private string Model => endpoint.Body switch
+    {
+        BodyModel.Union => $$"""
+            [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+            public union {{_name}}Input({{_name}}First, {{_name}}Second);
+            public class {{_name}}First { {{ValueProperty}} public bool First { get; set; } }
+            public class {{_name}}Second { {{ValueProperty}} public bool Second { get; set; } }
+            """,
+        BodyModel.ClosedHierarchy => $$"""
+            [JsonPolymorphic(InferClosedTypePolymorphism = true)]
+            public closed class {{_name}}Input;
+            public sealed class {{_name}}First : {{_name}}Input { {{ValueProperty}} }
+            public sealed class {{_name}}Second : {{_name}}Input { {{ValueProperty}} }
+            """,
+        BodyModel.UnionValue => $$"""
+            public union {{_name}}Value(bool, {{_type}});
+            public class {{_name}}Input { public {{_name}}Value ItemId { get; set; } }
+            """,
+        _ => DeclaresModelClass ? ModelClass : "",
+    };
+
+    private string ValueProperty => $"public {_type} ItemId {{ get; set => field = {StoredValue}; }}";
+
+    private string ModelClass => $$"""
         {{GetLockedAttribute(Attachment.OnRequestClass)}}
         public class {{_name}}Input
         {
-            private {{_type}} _itemId;
             {{(endpoint.Shape is Shape.Header ? $"[FastEndpoints.FromHeader(\"{EndpointCell.HeaderName}\")]" : "")}}
-            public {{_type}} ItemId { get => _itemId; set => _itemId = {{StoredValue}}; }
+            {{ValueProperty}}
             {{(BindsItself ? BindAsync : "")}}
         }
         """;
@@ -80,7 +110,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         {{GetLockedAttribute(Attachment.WithLockAttributesOf)}}
         public class {{_name}}
         {
-            public static Delegate Handler => Run;
+            public static RouteHandlerBuilder Map(IEndpointRouteBuilder routes, string pattern) => routes.MapPost(pattern, Run);
             {{GetLockedAttribute(Attachment.OnHandler)}}
             public static {{ReturnType}} Run(HttpContext http, {{Parameter}}) => ReturnValues.{{endpoint.Returns}}(Probe.Record(http, {{Value}}));
         }

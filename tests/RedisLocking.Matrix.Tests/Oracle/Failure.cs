@@ -13,6 +13,9 @@ internal enum Fault
 
     /// <summary>A warning was logged at startup, but <see cref="Allowances"/> requires a lock.</summary>
     RunsUnlockedAfterWarning,
+
+    /// <summary>The handler held the lock of its value, but its validator didn't.</summary>
+    ValidatesUnlocked,
     ConflictIsNot409,
     LockStaysHeld,
     StartFails,
@@ -33,7 +36,8 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
     private const int MaxSharedValues = 3;
 
     private IEnumerable<Enum> Coordinates =>
-        Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering];
+        Request?.Coordinates
+        ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering, Application.Code];
 
     /// <summary>Formats one paragraph for each kind of failure, with the shortest example for each hosting model.</summary>
     public static string Describe(IEnumerable<Failure> failures)
