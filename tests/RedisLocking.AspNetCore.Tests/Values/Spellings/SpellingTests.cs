@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
@@ -42,6 +43,7 @@ public sealed class SpellingTests
     [InlineData("guid/5F0C1A523F0E4F6B9D8E0A4B3A3A7C11", Id)]
     [InlineData($"guid/%7B{Id}%7D", Id)]
     [InlineData("decimal/1.50", "1.5")]
+    [InlineData("decimal64/1.50", "1.5")]
     [InlineData("bool/True", "true")]
     [InlineData("enum/1", "Monday")]
     [InlineData("instant/2030-01-02T04:00+01:00", "2030-01-02T03%3A00%3A00.0000000Z")]
@@ -58,6 +60,7 @@ public sealed class SpellingTests
             locked.MapPost("constraint/{id:int}", (ILockLease lease) => lease.Name.Value);
             locked.MapPost("guid/{id}", (Guid id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("decimal/{id}", (decimal id, ILockLease lease) => lease.Name.Value);
+            locked.MapPost("decimal64/{id}", (Decimal64 id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("bool/{id}", (bool id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("enum/{id}", (DayOfWeek id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("instant/{id}", (DateTimeOffset id, ILockLease lease) => lease.Name.Value);
