@@ -14,8 +14,9 @@ public sealed partial class ServerProcess : IRunningServer
     private const string LoggingLauncher =
         """log="$1"; shift; exec 3<&0 </dev/null >"$log" 2>&1; ((trap '' HUP; read -r _ <&3 || kill -KILL $$) &); exec "$@" 3<&-""";
 
-    // PosixSignal has no member for SIGSTOP, but accepts the platform's number.
+    // PosixSignal has no portable members for these signals, but accepts the platform's numbers.
     private static readonly PosixSignal SigStop = (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
+    private static readonly PosixSignal SigCont = (PosixSignal)(OperatingSystem.IsMacOS() ? 19 : 18);
 
     private readonly Process _process;
     private readonly string? _logFile;
@@ -139,7 +140,7 @@ public sealed partial class ServerProcess : IRunningServer
     }
 
     /// <inheritdoc/>
-    public void Resume() => Signal(PosixSignal.SIGCONT);
+    public void Resume() => Signal(SigCont);
 
     /// <summary>Kills the process if it's still running.</summary>
     public async ValueTask DisposeAsync()
