@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 
@@ -13,12 +12,10 @@ namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
 /// EF Core opens the connection for a query before it calls any command interceptor. However, it calls the concurrency detector before it opens the
 /// connection, so this class wraps that detector to determine whether an EF Core operation is running.
 /// </remarks>
-internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
+internal sealed class ConnectionOpenTracker(IConcurrencyDetector detector, IDbContextOptions options) : IConcurrencyDetector
 {
-    private static readonly Type DefaultDetectorType = FindDefaultDetectorType();
     private static readonly ConditionalWeakTable<DbConnection, object?> ExpectedWithoutContext = [];
 
-    private readonly IConcurrencyDetector _detector = (IConcurrencyDetector)ActivatorUtilities.CreateInstance(services, DefaultDetectorType);
     private readonly bool _detectsOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
     private int _runningOperationCount;
     private bool _expectsOpenByEF;
@@ -80,7 +77,7 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()
     {
         // Return a disposer for this instance instead of the inner detector's, so that the exit is also counted.
-        _ = _detector.EnterCriticalSection();
+        _ = detector.EnterCriticalSection();
         _runningOperationCount++;
         return new(this);
     }
@@ -88,14 +85,6 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     public void ExitCriticalSection()
     {
         _runningOperationCount--;
-        _detector.ExitCriticalSection();
-    }
-
-    // The implementation type of EF Core's detector is internal, so it's looked up in the default service registrations.
-    private static Type FindDefaultDetectorType()
-    {
-        var core = new ServiceCollection();
-        new EntityFrameworkServicesBuilder(core).TryAddCoreServices();
-        return core.Single(service => service.ServiceType == typeof(IConcurrencyDetector)).ImplementationType!;
+        detector.ExitCriticalSection();
     }
 }
