@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -8,6 +9,7 @@ var settings = builder.Configuration;
 builder.WebHost.UseStaticWebAssets();
 builder.Services.AddDbContext<AccountsDb>(options => options.UseSqlite(settings.GetConnectionString("Sqlite") ?? "Data Source=accounts.db"));
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<AccountsDb>().AddDefaultUI();
+builder.Services.Configure<SecurityStampValidatorOptions>(settings.GetSection("Cookie"));
 
 builder.AddRedisLocks();
 builder.AddFence<AccountsDb>(); // The database rejects the writes of an instance that has lost its lock.
@@ -26,6 +28,21 @@ app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{
 app.MapRazorPages().ForRoute("/Identity/Account/Register")
     .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
     .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
+
+// If the cookie is older than 30 minutes, Identity loads the user before the lock. The fence reloads it, so no parallel update fails.
+var favorites = app.MapGroup("/favorites").RequireAuthorization();
+favorites.MapPost("/{item}", async (string item, ClaimsPrincipal principal, UserManager<IdentityUser> users) =>
+{
+    var user = await users.GetUserAsync(principal);
+    var result = await users.AddClaimAsync(user!, new Claim("favorite", item));
+    return result.Succeeded ? Results.NoContent() : Results.Conflict(result.Errors);
+}).RequireLock("user:{claim:sub}", inTurn);
+favorites.MapGet("", async (ClaimsPrincipal principal, UserManager<IdentityUser> users) =>
+{
+    var user = await users.GetUserAsync(principal);
+    var claims = await users.GetClaimsAsync(user!);
+    return claims.Select(claim => claim.Value);
+});
 
 app.UseStaticFiles();
 app.MapGet("/", (AccountsDb db) => db.Users.Select(user => user.Email).ToListAsync());
