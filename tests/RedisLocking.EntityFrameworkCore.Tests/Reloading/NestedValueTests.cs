@@ -54,6 +54,40 @@ public abstract class NestedValueTests(Databases databases, Provider provider) :
         }));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Update_is_rejected_if_it_would_write_an_unchanged_complex_property_over_a_newer_value(bool isJson)
+    {
+        var account = await Db.Accounts.SingleAsync();
+        if (isJson)
+            await _scope.ChangeElsewhereAsync(db => db.Accounts.Single().Settings.Language = "fr");
+        else
+            await _scope.ChangeElsewhereAsync(db => db.Accounts.Single().Billing = new Billing { Street = "High Street" });
+
+        await Should.ThrowAsync<DbUpdateConcurrencyException>(() => _scope.RunLockedAsync(() =>
+        {
+            account.Visits++;
+            Db.Update(account);
+            return Db.SaveChangesAsync();
+        }));
+    }
+
+    [Fact]
+    public async Task Update_of_an_entity_from_before_the_lock_is_saved_if_no_other_request_has_changed_it()
+    {
+        var account = await Db.Accounts.SingleAsync();
+
+        await _scope.RunLockedAsync(() =>
+        {
+            account.Visits++;
+            Db.Update(account);
+            return Db.SaveChangesAsync();
+        });
+
+        _scope.Read(db => db.Accounts.Single()).Visits.ShouldBe(1);
+    }
+
     [Fact]
     public async Task Find_reloads_complex_properties_and_leaves_nothing_to_save()
     {
