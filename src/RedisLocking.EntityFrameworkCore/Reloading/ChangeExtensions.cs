@@ -34,6 +34,10 @@ internal static class ChangeExtensions
     /// <summary>Makes the current value of a property its original value, so that a save doesn't write it.</summary>
     public static void AcceptCurrentValue(this PropertyEntry property)
     {
+        // Setting IsModified would mark the placeholder as loaded, and Update would then write it.
+        if (property.HasPlaceholder())
+            return;
+
         var hasOriginals = property.EntityEntry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.ChangingAndChangedNotifications;
         if (hasOriginals || property.Metadata.IsConcurrencyToken)
             property.OriginalValue = property.CurrentValue;

@@ -15,7 +15,7 @@ internal sealed class RowComparison(TrackingHistory history, SavedMembers? saved
     /// <summary>Gets the entities that a query has just returned. They aren't reported as hidden, because that query might have ignored the filters.</summary>
     public HashSet<object> Visible { get; init; } = [];
 
-    public StoredRows Rows { get; } = new(history.Context);
+    public StoredRows Rows { get; } = new(history.Context) { DiscardsChanges = saved is null };
 
     /// <summary>Gets whether the changes that EF Core hasn't detected are preserved.</summary>
     public bool KeepsChanges => saved is not null;

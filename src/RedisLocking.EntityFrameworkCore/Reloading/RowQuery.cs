@@ -28,7 +28,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     /// <summary>Gets the lambda parameter that represents a row in the query.</summary>
     public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
 
-    /// <summary>Returns an expression that reads a property as nullable, because an owned object might be missing.</summary>
+    /// <summary>Returns an expression that reads a property as nullable, because an owned or complex object might be missing.</summary>
     public Expression CreateNullableAccess(IProperty property)
     {
         var isNullable = !property.ClrType.IsValueType || Nullable.GetUnderlyingType(property.ClrType) is not null;
@@ -69,8 +69,12 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
             cancellationToken);
     }
 
-    private static MethodCallExpression Member(Expression owner, IPropertyBase member, Type? asType = null) =>
-        Expression.Call(typeof(EF), nameof(EF.Property), [asType ?? member.ClrType], AsObject(owner), Expression.Constant(member.Name));
+    // A member of a complex type, such as a typed ID, is reached through the complex properties that contain it.
+    private static MethodCallExpression Member(Expression entity, IPropertyBase member, Type? asType = null)
+    {
+        var owner = member.DeclaringType is IComplexType complexType ? Member(entity, complexType.ComplexProperty) : entity;
+        return Expression.Call(typeof(EF), nameof(EF.Property), [asType ?? member.ClrType], AsObject(owner), Expression.Constant(member.Name));
+    }
 
     private static Expression AsObject(Expression value) => value.Type.IsValueType ? Expression.Convert(value, typeof(object)) : value;
 

@@ -5,14 +5,6 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Reloading;
 
-/// <summary>Represents an untracked copy of a row. An untracked object has no shadow values, so they are read separately.</summary>
-internal sealed record StoredRow(object Entity, Dictionary<IProperty, object?>? ShadowValues = null)
-{
-    public bool Has(IProperty property) => !property.IsShadowProperty() || ShadowValues is not null;
-
-    public object? GetValue(IProperty property) => property.IsShadowProperty() ? ShadowValues![property] : property.GetMemberValue(Entity);
-}
-
 /// <summary>
 /// Reads the current database rows of tracked entities and of owned objects outside of JSON columns. The rows of each type are read together.
 /// </summary>
@@ -20,6 +12,9 @@ internal sealed class StoredRows(DbContext context)
 {
     private readonly Dictionary<(IEntityType Type, RowKey Key), StoredRow> _rows = [];
     private readonly Dictionary<object, bool> _passesFilters = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Gets whether the rows will replace the unsaved changes of their entries.</summary>
+    public bool DiscardsChanges { get; init; }
 
     /// <summary>Returns the row of an entry, or null if it no longer exists.</summary>
     public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.From(entry)));
@@ -63,6 +58,14 @@ internal sealed class StoredRows(DbContext context)
     private static bool IsDatabaseErrorOrCancellation(Exception failure) =>
         failure.GetBaseException() is DbException or OperationCanceledException || failure is DbException;
 
+    // A deferred value can be large, so it's read only if an entry has loaded it.
+    private static List<IProperty> GetSeparateProperties(IEntityType type, List<EntityEntry> entries)
+    {
+        var shadows = type.GetProperties().Where(static property => property.IsShadowProperty() && !property.IsDeferred());
+        var loaded = type.GetDeferredProperties().Where(property => entries.Exists(entry => !entry.Property(property).HasPlaceholder()));
+        return [.. shadows, .. loaded];
+    }
+
     private async Task ReadAsync(IEntityType type, List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
     {
         var keyProperties = type.FindPrimaryKey()!.Properties;
@@ -70,19 +73,29 @@ internal sealed class StoredRows(DbContext context)
         var rowKeys = rows.ConvertAll(row => RowKey.From(row, keyProperties));
         foreach (var (row, rowKey) in rows.Zip(rowKeys))
             _rows[(type, rowKey)] = row;
-        if (type.IsOwned())
+
+        var hasUnrequestedKey = !type.IsOwned() && !entries.Select(RowKey.From).ToHashSet().IsSupersetOf(rowKeys);
+        if (hasUnrequestedKey)
+            await ReadIndividuallyAsync(entries.FindAll(entry => Find(entry) is null), ignoresFilters, cancellationToken).ConfigureAwait(false);
+
+        if (!type.GetDeferredProperties().Any())
             return;
 
-        var requestedKeys = entries.Select(RowKey.From).ToHashSet();
-        if (requestedKeys.IsSupersetOf(rowKeys))
-            return;
+        foreach (var entry in entries)
+            Find(entry)?.CompleteDeferredValues(entry, DiscardsChanges);
+    }
 
-        // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.
-        foreach (var entry in entries.FindAll(entry => Find(entry) is null))
+    // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.
+    private async Task ReadIndividuallyAsync(List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
+    {
+        foreach (var entry in entries)
         {
-            var matches = await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false);
-            if (matches is [var row])
-                _rows[(type, RowKey.From(entry))] = row;
+            var matches = await QueryAsync(entry.Metadata, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false);
+            if (matches is not [var row])
+                continue;
+
+            row.AdoptKey(entry);
+            _rows[(entry.Metadata, RowKey.From(entry))] = row;
         }
     }
 
@@ -91,14 +104,14 @@ internal sealed class StoredRows(DbContext context)
     {
         var query = new RowQuery(context, type) { IgnoresFilters = ignoresFilters };
         var keyProperties = type.FindOwnership()?.Properties ?? type.FindPrimaryKey()!.Properties;
-        var shadows = type.GetProperties().Where(property => property.IsShadowProperty()).ToList();
+        var separateProperties = GetSeparateProperties(type, entries);
         var keys = entries.Select(entry => RowKey.From(entry, keyProperties));
-        var rows = await query.ReadAsync(keyProperties, keys, shadows.Select(query.CreateNullableAccess), cancellationToken).ConfigureAwait(false);
+        var rows = await query.ReadAsync(keyProperties, keys, separateProperties.Select(query.CreateNullableAccess), cancellationToken).ConfigureAwait(false);
 
-        // Each row has the entity, followed by its shadow values. The entity is null for a missing owned object.
+        // Each row has the entity, followed by its separate values. The entity is null for a missing owned object.
         var storedRows = rows
             .Where(row => row[0] is not null)
-            .Select(row => new StoredRow(row[0]!, shadows.Zip(row.Skip(1)).ToDictionary()));
+            .Select(row => new StoredRow(row[0]!, separateProperties.Zip(row.Skip(1)).ToDictionary()));
         return [.. storedRows];
     }
 }
