@@ -18,4 +18,10 @@ public sealed class LockUnavailableException : LockException
     /// a semaphore. This indicates an error in one of the applications, so retrying doesn't help.
     /// </summary>
     public bool IsOtherKind { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the application's database has failed instead of the lock store, in a fenced transaction or while it read or stored
+    /// an idempotent response.
+    /// </summary>
+    public bool IsDatabaseFailure { get; init; }
 }

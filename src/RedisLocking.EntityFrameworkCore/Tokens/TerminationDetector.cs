@@ -93,7 +93,9 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
 
         var name = (lost ?? transaction.Locks[0]).Entry.Name;
         var message = ConnectionLostException.CreateMessage(name);
-        LockException termination = lost is null ? new LockUnavailableException(name, message, failure) : new LockLostException(name, message, failure);
+        LockException termination = lost is null
+            ? new LockUnavailableException(name, message, failure) { IsDatabaseFailure = true }
+            : new LockLostException(name, message, failure);
         _latest = (transaction.Identity, termination);
         return termination;
     }

@@ -215,8 +215,11 @@ public sealed class SqlAnswerStore : IAnswerStore
             catch (Exception failure) when (SqlSession.IsUnavailable(failure))
             {
                 var canRetry = attempt < MaxAttempts && failure is DbException error && _database.IsConflict(error);
-                if (!canRetry)
-                    throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure);
+                if (canRetry)
+                    continue;
+
+                var message = $"The response for '{name}' could not be read or stored: {failure.Message}";
+                throw new LockUnavailableException(name, message, failure) { IsDatabaseFailure = true };
             }
         }
     }

@@ -119,7 +119,10 @@ public sealed class MongoAnswerStore : IAnswerStore
         }
         catch (Exception failure) when (failure is MongoException or TimeoutException)
         {
-            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure);
+            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure)
+            {
+                IsDatabaseFailure = true,
+            };
         }
     }
 }

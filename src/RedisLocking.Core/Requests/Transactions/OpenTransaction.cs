@@ -42,7 +42,10 @@ internal sealed class OpenTransaction
     public bool HasCommitted { get; private set; }
 
     public static LockUnavailableException CreateUnavailableException(ILockLease lease, Exception failure) =>
-        new(lease.Name, $"The transaction under lock '{lease.Name}' failed because of a database error: {failure.Message}", failure);
+        new(lease.Name, $"The transaction under lock '{lease.Name}' failed because of a database error: {failure.Message}", failure)
+        {
+            IsDatabaseFailure = true,
+        };
 
     /// <summary>Returns this transaction or an enclosing one if it belongs to the given fencing implementation, and otherwise null.</summary>
     public OpenTransaction? Find(IFencedWork work) => _work.Equals(work) ? this : _outer?.Find(work);
