@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -51,7 +50,7 @@ public sealed class ProviderServiceTests
     }
 
     // Registers the services as EF Core does, and returns the effective registration of each. EF Core uses all interceptors and convention plugins.
-    private static Dictionary<Type, ServiceDescriptor> GetInternalServices(IDbContextOptions options)
+    private static Dictionary<Type, ServiceDescriptor> GetInternalServices(DbContextOptions<StockDb> options)
     {
         var services = new ServiceCollection();
         foreach (var extension in options.Extensions)
