@@ -7,7 +7,8 @@ internal static class CombinationRules
         CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application) && CanGenerate(application);
 
     public static bool IsValid(EndpointCell endpoint) =>
-        CanDeclare(endpoint) && CanDeclareList(endpoint) && CanDeclareBody(endpoint) && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
+        CanDeclare(endpoint) && CanDeclareList(endpoint) && CanDeclareBody(endpoint)
+        && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
 
     public static bool IsValid(RequestCell request)
     {

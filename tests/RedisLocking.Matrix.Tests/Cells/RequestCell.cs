@@ -69,7 +69,8 @@ internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Car
     public IEnumerable<Enum> EndpointCoordinates =>
     [
         Application.Hosting, Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering,
-        Application.Container, Application.Code, Endpoint.Shape, Endpoint.Body, Endpoint.Kind, Endpoint.WhenMissing, Endpoint.Accepts, Endpoint.Returns, Entrance,
+        Application.Container, Application.Code, Endpoint.Shape, Endpoint.Body, Endpoint.Kind, Endpoint.WhenMissing, Endpoint.Accepts,
+        Endpoint.Returns, Entrance,
     ];
 
     public IEnumerable<Enum> Coordinates => [.. EndpointCoordinates, Carrier, Spelling];

@@ -93,7 +93,7 @@ internal sealed class Binding
         return hasText ? binding : null;
     }
 
-    /// <summary>Creates the binding for a union, or returns null unless each of its cases has a text.</summary>
+    /// <summary>Creates the binding for a union, or returns null unless each of its cases can be formatted.</summary>
     /// <param name="types">The union, or its cases.</param>
     /// <param name="parse">Parses the union. Null if the parser is unknown.</param>
     public static Binding? CreateForUnion(IEnumerable<Type> types, Func<RawValue, object?>? parse)
