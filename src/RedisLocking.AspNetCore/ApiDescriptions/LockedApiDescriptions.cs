@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.ApiDescriptions;
 
@@ -12,9 +13,10 @@ namespace RedisLocking.AspNetCore.ApiDescriptions;
 /// Adds the error responses of locked and idempotent endpoints to their API descriptions. Microsoft.AspNetCore.OpenApi, Swashbuckle, and NSwag all
 /// generate their documents from these descriptions.
 /// </summary>
-internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IOptions<IdempotencyOptions> idempotency) : IApiDescriptionProvider
+internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IOptions<IdempotencyOptions> idempotency, IOptions<MinimalJsonOptions> json)
+    : IApiDescriptionProvider
 {
-    private static readonly ModelMetadata StringMetadata = new EmptyModelMetadataProvider().GetMetadataForType(typeof(string));
+    private static readonly ModelMetadata StringMetadata = new StringModelMetadata();
 
     // Runs after the framework's providers (-1000 and -1100), and adds to their descriptions.
     public int Order => -900;
@@ -63,7 +65,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
     private static bool LocksMethod(LockedAttribute locked, string? method) =>
         method is null || locked.Methods is null || locked.Methods.Contains(method, StringComparer.OrdinalIgnoreCase);
 
-    private static void AddProblems(ApiDescription description, int[] statusCodes)
+    private void AddProblems(ApiDescription description, int[] statusCodes)
     {
         // Document generators assume a 200 response only if no other response is listed, so list it explicitly.
         if (description.SupportedResponseTypes.Count == 0)
@@ -104,10 +106,11 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         }
     }
 
-    private static ApiResponseType CreateProblemResponse(int statusCode) => new()
+    // With source-generated JSON, a type that the application's options don't include would make the document generator throw.
+    private ApiResponseType CreateProblemResponse(int statusCode) => new()
     {
         StatusCode = statusCode,
-        Type = typeof(ProblemDetails),
+        Type = json.Value.SerializerOptions.TryGetTypeInfo(typeof(ProblemDetails), out _) ? typeof(ProblemDetails) : null,
         ApiResponseFormats = [new ApiResponseFormat { MediaType = "application/problem+json" }],
     };
 }

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Tests.Endpoints;
 using RedisLocking.AspNetCore.Tests.Hosting;
@@ -50,6 +52,23 @@ public sealed class OpenApiTests
         header.GetProperty("required").GetBoolean().ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task OpenAPI_document_lists_the_error_responses_if_the_JSON_options_lack_ProblemDetails()
+    {
+        await using var app = await TestApp.StartAsync(
+            app =>
+            {
+                app.MapOpenApi();
+                app.MapPost("/", () => "").RequireIdempotency(new IdempotentAttribute { RequireKey = true });
+            },
+            services: services => services.AddOpenApi().ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolver = new WithoutProblems()));
+
+        using var document = JsonDocument.Parse(await app.Http.GetStringAsync("openapi/v1.json"));
+
+        var responses = document.RootElement.GetProperty("paths").GetProperty("/").GetProperty("post").GetProperty("responses");
+        responses.EnumerateObject().Select(response => response.Name).ShouldContain("409");
+    }
+
     private static async Task<JsonElement> GetResponsesAsync(string path, string method) => (await GetOperationAsync(path, method)).GetProperty("responses");
 
     private static async Task<JsonElement> GetOperationAsync(string path, string method)
@@ -73,5 +92,14 @@ public sealed class OpenApiTests
             });
         var document = await app.Http.GetFromJsonAsync<JsonElement>("openapi/v1.json");
         return document.GetProperty("paths").GetProperty(path).GetProperty(method);
+    }
+
+    /// <summary>Simulates a source-generated context.</summary>
+    private sealed class WithoutProblems : IJsonTypeInfoResolver
+    {
+        private readonly DefaultJsonTypeInfoResolver _inner = new();
+
+        public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) =>
+            type == typeof(ProblemDetails) ? null : _inner.GetTypeInfo(type, options);
     }
 }
