@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
@@ -15,7 +14,7 @@ internal static class EndpointExtensions
 
     public static bool IsFenced(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
 
-    public static bool IsBlazorPage(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
+    public static bool IsBlazorPage(this Endpoint endpoint) => endpoint.Metadata.Any(BlazorPages.IsMetadata);
 
     /// <summary>Adds a filter to a controller action or a Razor Page. MVC caches the filters on the first request, so a later call has no effect.</summary>
     public static void AddFilter(this Endpoint endpoint, IFilterMetadata filter, int? scope = null)

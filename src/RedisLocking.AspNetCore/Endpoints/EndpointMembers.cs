@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.SignalR;
@@ -36,9 +35,9 @@ internal static class EndpointMembers
     {
         ControllerActionDescriptor action => [action.ControllerTypeInfo, action.MethodInfo],
         CompiledPageActionDescriptor page => [page.HandlerTypeInfo],
-        ComponentTypeMetadata component => [component.Type],
         HubMetadata hub => [hub.HubType],
         MethodInfo handler => [handler],
+        _ when BlazorPages.IsMetadata(metadata) => [BlazorPages.GetComponent(metadata)],
         _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.GetMembers(metadata),
         _ => [],
     };

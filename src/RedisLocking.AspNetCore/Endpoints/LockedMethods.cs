@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -89,7 +88,7 @@ internal sealed class LockedMethods
     private static string Normalize(string method) => HttpMethods.IsHead(method) || HttpMethods.IsConnect(method) ? Get : method;
 
     private static bool IsPage(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null || endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
+        endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null || endpoint.IsBlazorPage();
 
     // The negotiate endpoint of a hub also has HubMetadata.
     private static bool IsHubConnection(Endpoint endpoint) =>

@@ -1,10 +1,9 @@
 using Microsoft.AspNetCore.Components;
-using Microsoft.AspNetCore.Components.Endpoints;
-using Microsoft.AspNetCore.Components.Endpoints.Infrastructure;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -14,11 +13,8 @@ internal static class InteractivePages
 {
     public static void Check(IServiceProvider services, IEnumerable<Endpoint> guarded)
     {
-        var pages = guarded
-            .Select(static endpoint => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type)
-            .OfType<Type>()
-            .Distinct()
-            .ToList();
+        var endpoints = guarded.Where(static endpoint => endpoint.IsBlazorPage()).ToList();
+        var pages = endpoints.Select(BlazorPages.FindComponent).OfType<Type>().Distinct().ToList();
         if (pages.Count == 0)
             return;
 
@@ -26,7 +22,7 @@ internal static class InteractivePages
 
         // The render mode of the router or a child component is set in Razor markup, so it isn't visible in metadata. Any page might therefore be
         // interactive if the application registers a render mode.
-        if (!services.GetServices<RenderModeEndpointProvider>().Any())
+        if (!BlazorPages.HasRenderMode(services, endpoints[0]))
             return;
 
         var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(InteractivePages).FullName!);
@@ -36,8 +32,7 @@ internal static class InteractivePages
 
     private static bool IsInteractive(Type page) => page.IsDefined(typeof(RenderModeAttribute), inherit: true);
 
-    private static bool MayBecomeInteractive(Type page) =>
-        !IsInteractive(page) && !page.IsDefined(typeof(ExcludeFromInteractiveRoutingAttribute), inherit: true);
+    private static bool MayBecomeInteractive(Type page) => !IsInteractive(page) && !BlazorPages.IsExcludedFromInteractiveRouting(page);
 
     private static UnenforcedAttributeUsage CreateError(Type page) => new(
         AttributePlaces.Services,

@@ -1,5 +1,4 @@
 using System.Reflection;
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -82,7 +81,7 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     {
         if (endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath is { } pagePath)
             return pagePath;
-        if (endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type is { } component)
+        if (BlazorPages.FindComponent(endpoint) is { } component)
             return component;
         if (endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action)
             return (action.ControllerTypeInfo, action.MethodInfo);

@@ -1,9 +1,9 @@
 using System.Collections.ObjectModel;
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
+using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -79,7 +79,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     public override void DisableBuffering()
     {
         // Blazor disables buffering for streaming rendering, but the page is finite and can be stored like any other response.
-        if (_context.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>() is not null)
+        if (_context.GetEndpoint()?.IsBlazorPage() is true)
             return;
 
         _stream.StartStreaming();

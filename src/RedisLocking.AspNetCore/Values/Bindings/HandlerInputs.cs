@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Components;
-using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.AspNetCore.Mvc.RazorPages;
+using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Values;
 
@@ -18,8 +18,8 @@ internal static class HandlerInputs
     {
         if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action)
             return FromAction(action);
-        if (endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page)
-            return FromComponent(page.Type);
+        if (BlazorPages.FindComponent(endpoint) is { } page)
+            return FromComponent(page);
         if (FastEndpoint.Find(endpoint) is { } fastEndpoint)
             return fastEndpoint.GetInputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy);
         return FromMinimalApi(endpoint.Metadata);
