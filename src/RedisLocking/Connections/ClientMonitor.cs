@@ -12,7 +12,6 @@ namespace RedisLocking.Connections;
 /// <item>After a failover behind one DNS name, it stays connected to the previous primary. Only a new connection resolves the name again.</item>
 /// <item>It treats a promoted Cluster node as a replica for up to a minute.</item>
 /// <item>It reconnects with expired credentials.</item>
-/// <item>It loses a connection that is opened while the previous one is still closing, and might then report forever that it's connected.</item>
 /// <item>Its server disappears without closing the connection. The client then waits for as long as TCP retransmits.</item>
 /// </list>
 /// </summary>

@@ -28,6 +28,12 @@ internal static class ClientOptions
     {
         options.AbortOnConnectFail = false;
 
+        // Connecting needs the thread pool, so it must not be deferred until a renewal needs a server.
+        options.ConnectMode = ConnectMode.Eager;
+
+        // On Garnet, the client would receive messages on its connection for commands. That server deadlocks if a script publishes to such a connection.
+        options.SharedSubscriptionConnection = false;
+
         // Scripts and Sentinels publish on channels without a prefix. A client with a prefix would subscribe to other channels.
         options.ChannelPrefix = default;
         options.ClientName ??= "RedisLocking";
@@ -38,7 +44,7 @@ internal static class ClientOptions
         options.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
         options.AsyncTimeout = Math.Max(options.AsyncTimeout, ClientTimeoutMilliseconds);
 
-        // Finding the primary requires INFO, which StackExchange.Redis 3.x sends only with AllowAdmin. The permissions of the Redis user still apply.
+        // Finding the primary requires INFO, which the client sends only with AllowAdmin. The permissions of the Redis user still apply.
         options.AllowAdmin = true;
         return options;
     }

@@ -8,6 +8,11 @@ internal static class ClientTopology
     /// <summary>The reason to log if a client is replaced while <see cref="HasClosedConnection"/> is true.</summary>
     public const string ClosedConnectionReason = "its connection was closed, for example by a restart of Redis, and a new client connected first";
 
+    /// <summary>The reason to report if <see cref="IsDisposed"/> is true for an application-managed client.</summary>
+    public const string DisposedReason =
+        "the application's Redis client has been disposed. Do not replace it, because RedisLocking continues to use the first one. "
+        + "Alternatively, set ConnectionString so that RedisLocking creates a separate client";
+
     public static IEnumerable<IServer> GetPrimaries(IConnectionMultiplexer client) =>
         client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
 
@@ -53,11 +58,31 @@ internal static class ClientTopology
 
     private static string? DiagnoseApplicationManaged(IConnectionMultiplexer client)
     {
+        if (IsDisposed(client))
+            return DisposedReason;
         if (!HasOnlyReplicas(client))
             return null;
 
         return "the application's Redis client reaches only a replica, which rejects writes. "
             + "If a failover moves a DNS name to a new primary, the client remains connected to the previous server. "
             + "To fix this, set ConnectionString so that RedisLocking creates a separate client that it can replace";
+    }
+
+    /// <summary>Determines whether the client is disposed. Its calls fail like those of a disconnected client, but it can't find its servers.</summary>
+    public static bool IsDisposed(IConnectionMultiplexer client)
+    {
+        if (client.IsConnected || client.GetServers() is not [var server, ..])
+            return false;
+
+        try
+        {
+            client.GetServer(server.EndPoint);
+            return false;
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            // A client for a proxy doesn't support the method.
+            return error is ArgumentException;
+        }
     }
 }

@@ -20,7 +20,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
 
     /// <summary>Reads the holder's trace context, concurrently with the acquire attempt. Does nothing unless the span is recorded.</summary>
     public Task<RedisValue> FindAsync(LockKeys keys, Activity? activity) =>
-        activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : NoTrace;
+        activity is { Recorded: true } ? SendAsync(database => database.Strings.GetAsync(keys.Trace).AsReaderTask()) : NoTrace;
 
     /// <summary>Links the span to the holder's span, using the task that <see cref="FindAsync"/> returned.</summary>
     public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> holderTrace)

@@ -128,11 +128,9 @@ internal sealed class QuorumServer
     public async Task<string> ReadInfoAsync()
     {
         var deadline = Runner.Clock.Now + _operationDeadline;
-        object[] arguments = ["all"];
-        var info = await Runner.RunAsync(
-            deadline,
-            (client, until) => Runner.WaitForReplyAsync(client.GetDatabase().ExecuteAsync("INFO", arguments, ScriptRunner.OnPrimary), until),
-            deadline).ConfigureAwait(false);
+        var command = new ClientCommand("INFO", Keys: [], Arguments: ["all"]);
+        var info = await Runner.RunAsync(deadline, (client, until) => Runner.WaitForReplyAsync(command.SendAsync(client), until), deadline)
+            .ConfigureAwait(false);
         return info.ToString();
     }
 }

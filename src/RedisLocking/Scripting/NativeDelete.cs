@@ -69,7 +69,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
         try
         {
-            var call = client.GetDatabase().ExecuteAsync(command.Name, command.GetArguments(key, value), ScriptRunner.OnPrimary);
+            var call = command.Create(key, value).SendAsync(client);
             var deletedKeys = (long)await new ReplyAwaitable(call, onReader);
             if (deletedKeys == 1)
                 return true;
@@ -116,8 +116,8 @@ internal sealed class NativeDelete(KeySpace keys)
     private async Task<Command?> FindUsableCommandAsync(IConnectionMultiplexer client)
     {
         // COMMAND INFO returns one element per name, which is null if the server doesn't have that command.
-        object[] infoArguments = ["INFO", .. KnownCommands.Select(known => known.Name)];
-        var descriptions = await SendAsync(client, "COMMAND", infoArguments).ConfigureAwait(false);
+        RedisValue[] infoArguments = ["INFO", .. KnownCommands.Select(known => known.Name)];
+        var descriptions = await SendAsync(client, new ClientCommand("COMMAND", Keys: [], infoArguments)).ConfigureAwait(false);
         var command = KnownCommands
             .Where((_, index) => index < descriptions.Length && !descriptions[index].IsNull)
             .FirstOrDefault();
@@ -125,22 +125,21 @@ internal sealed class NativeDelete(KeySpace keys)
             return null;
 
         RedisValue[] sampleCall = command.Condition is null ? [command.Name, ""] : [command.Name, command.Condition, ""];
-        var evalArguments = ScriptRunner.GetEvalArguments(DeniedScript, [keys.NonexistentKey], sampleCall);
-        var reply = await SendAsync(client, "EVAL", evalArguments).ConfigureAwait(false);
+        var reply = await SendAsync(client, ClientCommand.Eval(DeniedScript.Text, [keys.NonexistentKey], sampleCall)).ConfigureAwait(false);
         var isDenied = (long)reply == 1;
         if (isDenied)
             return null;
 
         // Only an actual call shows whether the client and any proxy allow the command. If they don't, this call throws.
-        await SendAsync(client, command.Name, command.GetArguments(keys.NonexistentKey, "")).ConfigureAwait(false);
+        await SendAsync(client, command.Create(keys.NonexistentKey, "")).ConfigureAwait(false);
         return command;
     }
 
-    private async Task<RedisResult> SendAsync(IConnectionMultiplexer client, string command, ICollection<object> arguments)
+    private async Task<RedisResult> SendAsync(IConnectionMultiplexer client, ClientCommand command)
     {
-        _lastCommand = command;
-        var reply = await client.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary).ConfigureAwait(false);
-        _commandsWithReply.Add(command);
+        _lastCommand = command.Name;
+        var reply = await command.SendAsync(client).ConfigureAwait(false);
+        _commandsWithReply.Add(command.Name);
         return reply;
     }
 
@@ -155,6 +154,6 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private sealed record Command(string Name, string? Condition)
     {
-        public object[] GetArguments(RedisKey key, string value) => Condition is null ? [key, value] : [key, Condition, value];
+        public ClientCommand Create(RedisKey key, string value) => new(Name, [key], Condition is null ? [value] : [Condition, value]);
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
@@ -8,7 +9,7 @@ namespace RedisLocking.Scripting;
 /// Awaits a call, and can continue on the client's reader thread, whereas a regular await needs a free thread pool thread. Such a continuation is
 /// <see cref="TimeCritical"/>: it must return quickly and must not run user code.
 /// </summary>
-/// <param name="call">The call.</param>
+/// <param name="call">The call, which must not need the thread pool to complete (see <see cref="ReaderTask"/>).</param>
 /// <param name="onReader">True to continue on the reader thread. False to continue on the current <see cref="BlockedThread"/> or the thread pool.</param>
 internal readonly struct ReplyAwaitable(Task<RedisResult> call, bool onReader) : ICriticalNotifyCompletion
 {
@@ -24,30 +25,9 @@ internal readonly struct ReplyAwaitable(Task<RedisResult> call, bool onReader) :
 
     public void UnsafeOnCompleted(Action continuation)
     {
-        if (!onReader)
-        {
+        if (onReader)
+            InlineContext.ContinueInline(_call.GetAwaiter(), continuation);
+        else
             _call.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
-            return;
-        }
-
-        var previous = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(InlineContext.Instance);
-        _call.GetAwaiter().UnsafeOnCompleted(continuation);
-        SynchronizationContext.SetSynchronizationContext(previous);
-    }
-
-    /// <summary>
-    /// Runs posted continuations inline. The client's tasks normally queue their continuations to the thread pool. A continuation that has captured
-    /// this context is posted to it instead, and therefore runs on the thread that completes the task.
-    /// </summary>
-    private sealed class InlineContext : SynchronizationContext
-    {
-        public static readonly InlineContext Instance = new();
-
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-            using var critical = TimeCritical.Enter();
-            d(state);
-        }
     }
 }

@@ -34,7 +34,7 @@ internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultip
     {
         try
         {
-            var callByHash = client.GetDatabase().ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary);
+            var callByHash = new ClientCommand("EVALSHA", keys, arguments, script.Hash).SendAsync(client);
             return await new ReplyAwaitable(callByHash, onReader);
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
@@ -45,6 +45,5 @@ internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultip
     }
 
     /// <summary>Sends the script's text, which the server also caches.</summary>
-    public Task<RedisResult> SendTextAsync() =>
-        client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, keys, arguments), ScriptRunner.OnPrimary);
+    public Task<RedisResult> SendTextAsync() => ClientCommand.Eval(script.Text, keys, arguments).SendAsync(client);
 }

@@ -41,7 +41,7 @@ internal sealed class ServerScript
         Priority = files.Min(file => file.Priority) ?? CallPriority.Normal;
         Text = string.Join('\n', _files.Select(file => file.Text));
         Hash = ComputeHash(Text);
-        ByHash[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
+        ByHash[Hash] = this;
     }
 
     /// <summary>Gets the name of the main file, such as <c>Mutexes/acquire.lua</c>.</summary>
@@ -70,8 +70,8 @@ internal sealed class ServerScript
     /// <summary>Gets a value indicating whether the script must identify the server that it runs on, for a restart hold-off or a quorum.</summary>
     public bool ChecksMembership { get; }
 
-    /// <summary>Gets the SHA-1 hash under which Redis caches the script.</summary>
-    public byte[] Hash { get; }
+    /// <summary>Gets the SHA-1 hash under which Redis caches the script, in lowercase hexadecimal digits.</summary>
+    public string Hash { get; }
 
     /// <summary>
     /// Gets the script to send if a server rejects an undeclared key in this one. Null unless this script was created by <see cref="Unflagged"/>.
@@ -171,5 +171,5 @@ internal sealed class ServerScript
     }
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis identifies cached scripts by their SHA-1 hash.")]
-    private static byte[] ComputeHash(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));
+    private static string ComputeHash(string text) => Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(text)));
 }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using RedisLocking.Scripting;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
 
@@ -17,14 +18,12 @@ public sealed class FailingClientTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var realClient = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
-        var failedCall = Task.FromException<RedisResult>((Exception)Activator.CreateInstance(exceptionType)!);
-        var failingDatabase = ResultOverrideProxy.Create(realClient.GetDatabase(), typeof(Task<RedisResult>), failedCall);
-        var client = ResultOverrideProxy.Create<IConnectionMultiplexer>(realClient, typeof(IDatabase), realClient.GetDatabase());
+        var client = FailingClient.Wrap(realClient);
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
         // The first call queries the server topology, and doesn't send the put if that query fails.
         await store.PutAsync("first", 1).WithTestTimeout();
-        ((ResultOverrideProxy)client).SetResult(failingDatabase);
+        ((FailingClient)client).Failure = (Exception)Activator.CreateInstance(exceptionType)!;
 
         (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
     }
@@ -41,33 +40,23 @@ public sealed class FailingClientTests
         (await Should.ThrowAsync<StoreUnavailableException>(() => sequence.NextAsync().WithTestTimeout())).MayHaveHappened.ShouldBeFalse();
     }
 
-    /// <summary>Forwards calls to a real object, except for methods with a specific return type.</summary>
-    public class ResultOverrideProxy : DispatchProxy
+    /// <summary>Forwards calls to a real client, but fails all commands once <see cref="Failure"/> is set.</summary>
+    public class FailingClient : DispatchProxy, ICommandReceiver
     {
-        private object _target = null!;
-        private Type _overriddenReturnType = null!;
-        private object _result = null!;
+        private IConnectionMultiplexer _target = null!;
 
-        /// <summary>Creates a proxy that returns <paramref name="result"/> from every method whose return type is <paramref name="returnType"/>.</summary>
-        internal static T Create<T>(T target, Type returnType, object result)
-            where T : class
+        internal Exception? Failure { get; set; }
+
+        internal static IConnectionMultiplexer Wrap(IConnectionMultiplexer target)
         {
-            var instance = Create<T, ResultOverrideProxy>();
-            var proxy = (ResultOverrideProxy)(object)instance;
-            proxy._target = target;
-            proxy._overriddenReturnType = returnType;
-            proxy._result = result;
-            return instance;
+            var proxy = Create<IConnectionMultiplexer, FailingClient>();
+            ((FailingClient)proxy)._target = target;
+            return proxy;
         }
 
-        internal void SetResult(object result) => _result = result;
+        Task<RedisResult> ICommandReceiver.ReceiveAsync(ClientCommand command) =>
+            Failure is null ? command.SendAsync(_target) : Task.FromException<RedisResult>(Failure);
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
-        {
-            if (targetMethod!.ReturnType == _overriddenReturnType)
-                return _result;
-
-            return targetMethod.Invoke(_target, args);
-        }
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_target, args);
     }
 }

@@ -13,7 +13,7 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Client
 {
     private static readonly EndPoint Address = new IPEndPoint(IPAddress.Loopback, 0);
-    private static readonly ConditionalWeakTable<string, byte[]> Hashes = [];
+    private static readonly ConditionalWeakTable<string, string> Hashes = [];
 
     private readonly Connection _connection;
     private readonly bool _hasNativeDelete;
@@ -44,10 +44,8 @@ internal sealed class Client
 
     private static string[] ToWords<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
 
-    private static ServerScript? FindScript(byte[] hash) => ServerScript.Find(Convert.ToHexStringLower(hash));
-
     [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
-    private static byte[] GetHash(string script) => SHA1.HashData(Encoding.UTF8.GetBytes(script));
+    private static string GetHash(string script) => Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(script)));
 
     private T Create<T>()
     {
@@ -66,9 +64,6 @@ internal sealed class Client
     private object? Invoke(string member, object?[] arguments) => (member, arguments) switch
     {
         ("GetDatabase", _) => _database,
-        ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) =>
-            _connection.SendAsync(new Call(FindScript(hash), ToWords(keys), ToWords(values), HasText: false)),
-        ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, ToWords(words.ToArray())),
         ("GetSubscriber", _) => _subscriber,
         ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) =>
             RunSynchronously(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
@@ -93,28 +88,32 @@ internal sealed class Client
     }
 
     // Probes of the server's capabilities complete immediately, because they aren't part of the protocol.
-    private Task<RedisResult> ExecuteAsync(string command, string[] words)
+    private Task<RedisResult> SendAsync(ClientCommand command)
     {
-        if (command == "COMMAND")
+        var keys = ToWords(command.Keys);
+        var arguments = ToWords(command.Arguments);
+        if (command.Name == "COMMAND")
             return Task.FromResult(ToResult(new object?[] { null, _hasNativeDelete ? "DELIFEQ" : null }));
+        if (command.Name == "EVALSHA")
+            return _connection.SendAsync(new Call(ServerScript.Find(command.Script!), keys, arguments, HasText: false));
 
         // The probe for DELIFEQ passes an empty value.
-        if (command == "DELIFEQ" && words[1].Length > 0)
-            return _connection.SendAsync(new Call(Script: null, words[..1], words[1..], HasText: false));
+        if (command.Name == "DELIFEQ" && arguments[0].Length > 0)
+            return _connection.SendAsync(new Call(Script: null, keys, arguments, HasText: false));
 
-        var script = command == "EVAL" ? FindScript(Hashes.GetValue(words[0], GetHash)) : null;
+        var script = command.Name == "EVAL" ? ServerScript.Find(Hashes.GetValue(command.Script!, GetHash)) : null;
         if (script is null || script.Operation == "denied")
             return Task.FromResult(ToResult(0L));
 
-        // The words are SCRIPT KEY_COUNT, followed by the keys and the arguments.
-        var firstArgument = 2 + int.Parse(words[1]);
-        return _connection.SendAsync(new Call(script, words[2..firstArgument], words[firstArgument..], HasText: true));
+        return _connection.SendAsync(new Call(script, keys, arguments, HasText: true));
     }
 
     [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
-    internal class Proxy : DispatchProxy
+    internal class Proxy : DispatchProxy, ICommandReceiver
     {
         public Client Client { get; set; } = null!;
+
+        public Task<RedisResult> ReceiveAsync(ClientCommand command) => Client.SendAsync(command);
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Client.Invoke(targetMethod!.Name, args!);
     }

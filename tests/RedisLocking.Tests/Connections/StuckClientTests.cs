@@ -18,14 +18,14 @@ public sealed class StuckClientTests
     public async Task Stuck_client_is_replaced_and_callbacks_receive_the_new_client()
     {
         await using var server = await RedisServer.StartAsync();
-        await AssertStuckClientIsReplacedAsync(server.ConnectionString);
+        await AssertStuckClientIsReplacedAsync(server.ConnectionString, server);
     }
 
     [Fact]
     public async Task Stuck_client_of_a_Sentinel_primary_is_replaced()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        await AssertStuckClientIsReplacedAsync(redis.SentinelConnectionString);
+        await AssertStuckClientIsReplacedAsync(redis.SentinelConnectionString, redis.Primary);
     }
 
     [Fact]
@@ -90,13 +90,13 @@ public sealed class StuckClientTests
         (await locks.CanLockAsync("before")).ShouldBeTrue();
         var connections = await CountConnectionsAsync(server);
 
-        await StuckClient.DropConnectionAsync(application);
+        await BlockConnectionAsync(application, server);
 
         (await locks.CanLockAsync("after")).ShouldBeFalse();
         (await CountConnectionsAsync(server)).ShouldBe(connections);
     }
 
-    private static async Task AssertStuckClientIsReplacedAsync(string connectionString)
+    private static async Task AssertStuckClientIsReplacedAsync(string connectionString, RedisServer server)
     {
         using var log = new RecordedLog(LogLevel.Information);
         await using var connection = RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), log);
@@ -104,7 +104,7 @@ public sealed class StuckClientTests
         connection.WhenOpened(openedClients.Enqueue);
         var stuck = await OpenAsync(connection);
 
-        await StuckClient.DropConnectionAsync(stuck);
+        await BlockConnectionAsync(stuck, server);
         connection.SearchForPrimary();
 
         await Eventually.BecomesTrueAsync(() => openedClients.Count > 1, "the stuck client was replaced");
@@ -131,6 +131,14 @@ public sealed class StuckClientTests
 
         await Eventually.BecomesTrueAsync(() => log.Count("was replaced, because its connection was closed") == 1, "the replacement is logged");
         log.CountEvent(UnresponsiveEventId).ShouldBe(0);
+    }
+
+    // Redis runs no further commands of a connection that waits in BLPOP, so the client stays connected but receives no replies.
+    private static async Task BlockConnectionAsync(IConnectionMultiplexer client, RedisServer server)
+    {
+        await client.GetDatabase().ExecuteAsync("BLPOP", ["empty", 0], CommandFlags.FireAndForget);
+        await Eventually.BecomesTrueAsync(
+            async () => (await server.CliAsync("CLIENT", "LIST")).Text!.Contains("cmd=blpop", StringComparison.Ordinal), "the connection is blocked");
     }
 
     // Newly started Sentinels might not respond immediately.

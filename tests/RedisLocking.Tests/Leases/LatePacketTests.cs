@@ -48,7 +48,7 @@ public sealed class LatePacketTests : LostReplyTestBase
     public async Task Delayed_forced_release_does_not_affect_a_later_holder(string kind)
     {
         var first = await Others.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = Peer.Network.DetainNextRequestContaining(GetHash(kind == "mutex" ? MutexScripts.Default.Force : PermitScripts.Default.Force));
+        var late = Peer.Network.DetainNextRequestContaining(kind == "mutex" ? MutexScripts.Default.Force.Hash : PermitScripts.Default.Force.Hash);
         await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithTestTimeout());
         await first.DisposeAsync();
         var next = await Others.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -87,6 +87,4 @@ public sealed class LatePacketTests : LostReplyTestBase
         // The trailing "+" shows that the lock is still pinned.
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }
-
-    private static string GetHash(ServerScript script) => Convert.ToHexStringLower(script.Hash);
 }

@@ -90,8 +90,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         try
         {
-            object[] arguments = ["return 1", probeKeys.Length, .. probeKeys.Cast<object>()];
-            var call = client.GetDatabase().ExecuteAsync("EVAL", arguments, ScriptRunner.OnPrimary);
+            var call = ClientCommand.Eval("return 1", probeKeys, arguments: []).SendAsync(client);
             await BlockedThread.Relay(call).ConfigureAwait(false);
             return ProbeResult.Accepted;
         }
