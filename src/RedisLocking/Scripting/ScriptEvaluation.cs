@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
@@ -16,13 +17,8 @@ internal readonly struct ScriptEvaluation(ScriptRunner runner, IConnectionMultip
     {
         // A blocked thread receives its replies itself, and an application-managed client might read on the thread pool.
         var onReader = runner.Connection.OwnsClient && BlockedThread.Current is null;
-        var received = ReceiveAsync(onReader, deadline, call).AsTask();
-        if (!onReader)
-            return received;
-
-        var delivered = new TaskCompletionSource<RedisResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        new ReplyAwaitable(received, onReader).UnsafeOnCompleted(() => delivered.SetFromTask(received));
-        return delivered.Task;
+        var received = ReceiveAsync(onReader, deadline, call);
+        return onReader ? received.AsReaderTask() : received.AsTask();
     }
 
     /// <summary>Sends the script, and completes on the thread that receives the reply.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Connections;
 using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
@@ -162,6 +163,11 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
                 var newlySent = batch.Queue.Complete(batch);
                 next = ScriptBatch.Concat(next, newlySent);
             }
+            else if (batch.Queue._script.RunsInBackground)
+            {
+                // If the reply has arrived since the check, the awaiter would otherwise queue the callback to the thread pool, which might be blocked.
+                InlineContext.ContinueInline(batch.ReplyAwaiter, batch.OnCompleted);
+            }
             else
             {
                 batch.ReplyAwaiter.UnsafeOnCompleted(batch.OnCompleted);
@@ -177,7 +183,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         var isMeasured = batch.OnlyCall is not { } onlyCall || onlyCall.Keys.IsMeasured;
         if (isMeasured)
             _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
-        batch.ReplyAwaiter = _sender.SendAsync(batch, hasTimer: true).ConfigureAwait(false).GetAwaiter();
+        batch.ReplyAwaiter = _sender.SendAsync(batch, hasTimer: true).ConfigureAwait(continueOnCapturedContext: _script.RunsInBackground).GetAwaiter();
     }
 
     /// <summary>Delivers the replies to the calls. Returns the batches that were sent because this one completed.</summary>
