@@ -116,7 +116,7 @@ internal sealed partial class ScannedServer
 
     private Task<RedisResult> SendAsync(string command, ICollection<object> arguments)
     {
-        // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified.
+        // The client sends SCAN to a specific server only if a database is specified.
         var call = _node is null
             ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
             : _node.ExecuteAsync(_database.Database, command, arguments);

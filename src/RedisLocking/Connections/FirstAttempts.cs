@@ -6,7 +6,7 @@ namespace RedisLocking.Connections;
 
 /// <summary>
 /// Observes a client's first attempt to connect to each server, to distinguish a failed connection from a slow one. The task that creates a client
-/// doesn't: even after a refused connection, it can wait for the whole <c>connectTimeout</c>.
+/// doesn't: even after "Connection refused", it can wait for the whole <c>connectTimeout</c>.
 /// </summary>
 /// <param name="serverCount">The number of servers in the client's options.</param>
 internal sealed class FirstAttempts(int serverCount)

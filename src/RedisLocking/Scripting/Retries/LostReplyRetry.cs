@@ -28,8 +28,6 @@ internal static class LostReplyRetry
             }
             catch (StoreFailure failure)
             {
-                // Don't split this into two filtered catch clauses. In a retry loop, the .NET 10 JIT compiler with dynamic PGO leaves the
-                // exception variable of the second clause null if its filter doesn't read that variable.
                 if (CanRetry(failure, clock, deadline))
                 {
                     lostReply = failure;
