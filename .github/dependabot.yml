@@ -14,6 +14,11 @@ updates:
         update-types: ["version-update:semver-major"]
       - dependency-name: MediatR
         update-types: ["version-update:semver-major"]
+      # Renewals depend on the client's threading, which a major version can change.
+      - dependency-name: StackExchange.Redis
+        update-types: ["version-update:semver-major"]
+      - dependency-name: RESPite
+        update-types: ["version-update:semver-major"]
       # A compiler can't load analyzers that reference a newer version of these packages.
       - dependency-name: Microsoft.CodeAnalysis.CSharp*
       # These share a property that has one value for EF Core 10 and one for EF Core 11.
