@@ -2,7 +2,6 @@ using RedisLocking.Elections;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;
 using RedisLocking.Permits;
-using RedisLocking.Scripting;
 using RedisLocking.Tests.DetachedLeases;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
