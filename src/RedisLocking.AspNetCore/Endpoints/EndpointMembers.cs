@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.SignalR;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 

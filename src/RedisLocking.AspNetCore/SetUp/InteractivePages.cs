@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Requests.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;

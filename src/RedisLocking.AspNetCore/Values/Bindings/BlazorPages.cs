@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 
-namespace RedisLocking.AspNetCore.Endpoints;
+namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Recognizes Blazor pages by the names of public types.</summary>
 /// <remarks>A reference to any type of Microsoft.AspNetCore.Components.Endpoints makes every trimmed application publish with warning IL2101.</remarks>
