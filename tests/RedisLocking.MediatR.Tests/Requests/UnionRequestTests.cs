@@ -73,6 +73,50 @@ public sealed class UnionRequestTests : IAsyncDisposable
         await _app.ShouldBeFreeAsync("a");
     }
 
+    [Fact]
+    public async Task Handler_of_a_union_can_send_its_case_again_after_it_has_completed()
+    {
+        _app.Handle<Withdraw, string>(_ => HeldLock).Handle<Command, string>(async (_, token) =>
+            $"{await _app.Sender.Send(new Withdraw(7), token)} {await _app.Sender.Send(new Withdraw(7), token)}");
+
+        (await _app.Sender.Send(new Command(new Operation(new Withdraw(7))))).ShouldBe("account:7 account:7");
+    }
+
+    [Fact]
+    public async Task Concurrent_sends_of_a_case_do_not_both_run_under_the_lease_of_the_union()
+    {
+        var firstCanComplete = new TaskCompletionSource<string>();
+        _app.Handle<Withdraw, string>((_, _) => firstCanComplete.Task).Handle<Command, string>(async (_, token) =>
+        {
+            var first = _app.Sender.Send(new Withdraw(7), token);
+            var second = _app.Sender.Send(new Withdraw(7), token);
+            firstCanComplete.SetResult("done");
+            await Should.ThrowAsync<LockHeldByFlowException>(second);
+            return await first;
+        });
+
+        (await _app.Sender.Send(new Command(new Operation(new Withdraw(7))))).ShouldBe("done");
+    }
+
+    [Fact]
+    public async Task Another_request_does_not_share_the_lease_of_a_union_without_ShareHeld()
+    {
+        _app.Handle<Withdraw, string>(_ => "done").Handle<Command, string>((_, token) => _app.Sender.Send(new Withdraw(7), token));
+
+        await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Command(new Deposit(7))));
+    }
+
+    [Fact]
+    public async Task Sender_that_holds_the_lock_of_the_case_is_advised_to_set_ShareHeld_on_the_case()
+    {
+        _app.Handle<Command, string>(_ => "done");
+
+        var failure = await Should.ThrowAsync<LockHeldByFlowException>(
+            _app.Locks.Mutex("account:7").RunAsync((_, token) => _app.Sender.Send(new Command(new Deposit(7)), token)));
+
+        failure.Message.ShouldContain($"To run request {typeof(Deposit).FullName} under that lease");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
