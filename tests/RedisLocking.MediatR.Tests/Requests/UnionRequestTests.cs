@@ -99,6 +99,25 @@ public sealed class UnionRequestTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Case_that_the_handler_does_not_await_holds_its_lock_until_it_completes()
+    {
+        var caseCanComplete = new TaskCompletionSource<string>();
+        Task<string>? background = null;
+        _app.Handle<Withdraw, string>((_, token) => caseCanComplete.Task.WaitAsync(token)).Handle<Command, string>(_ =>
+        {
+            background = _app.Sender.Send(new Withdraw(7));
+            return "started";
+        });
+
+        await _app.Sender.Send(new Command(new Operation(new Withdraw(7))));
+        await _app.ShouldBeHeldAsync("account:7");
+        caseCanComplete.SetResult("done");
+
+        (await background!).ShouldBe("done");
+        await using var next = await _app.Locks.Mutex("account:7").AcquireAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
     public async Task Another_request_does_not_share_the_lease_of_a_union_without_ShareHeld()
     {
         _app.Handle<Withdraw, string>(_ => "done").Handle<Command, string>((_, token) => _app.Sender.Send(new Withdraw(7), token));
