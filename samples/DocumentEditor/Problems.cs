@@ -9,10 +9,9 @@ public static class Problems
         "Another user is editing", $"{editor ?? "Another user"} is editing this document.");
 
     /// <summary>Creates the response for a user whose previous edit is open in another window, or was started by a request whose response was lost.</summary>
-    public static ProblemHttpResult LockedBySameUser(int expiresInSeconds) => Problem(StatusCodes.Status409Conflict,
+    public static ProblemHttpResult LockedBySameUser() => Problem(StatusCodes.Status409Conflict,
         "You are already editing",
-        "You have already started an edit of this document. If it's open in another window, continue there. "
-        + $"Otherwise, it expires within {expiresInSeconds} s, and you can then try again.");
+        "You have already started an edit of this document. If it's open in another window, continue there.");
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditLost() => Problem(StatusCodes.Status410Gone,

@@ -30,7 +30,7 @@ public static class EditingEndpoints
         {
             var editor = await editors.FindAsync(id, ct);
             if (editor is not null && editor.Name == user.Identity?.Name)
-                return Problems.LockedBySameUser(editor.ExpiresInSeconds);
+                return Problems.LockedBySameUser();
             return Problems.LockedByAnotherUser(editor?.Name);
         }
 

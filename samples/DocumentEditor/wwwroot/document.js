@@ -4,7 +4,7 @@ import { Edit, signedOutMessage } from "./edit.js";
 import { onSignOutInOtherTab } from "./tabs.js";
 import { createAccount } from "./user.js";
 
-const path = `/api/documents/${location.pathname.split("/").pop()}`;
+const path = `/api/documents/${location.pathname.split("/").findLast(Boolean)}`;
 const disconnectedMessage = "The server is unavailable. If this continues, your editing session will expire, but your text will remain on this page.";
 const notReleasedMessage = "The server didn't confirm that the document was released. It becomes free when your edit expires.";
 const page = Object.fromEntries([...document.querySelectorAll("[id]")].map(element => [element.id, element]));
@@ -67,8 +67,15 @@ function describeEdit() {
 }
 
 function describeProblems() {
-  const messages = new Set([edit?.endMessage, failedAction?.message, describeConnection()]);
+  const messages = new Set([edit?.endMessage, failedAction?.message, describeExpiration(), describeConnection()]);
   return [...messages].filter(Boolean).join(" ");
+}
+
+// The time comes from the last read, so it decreases with each poll.
+function describeExpiration() {
+  const editor = failedRead === null ? stored?.editor ?? null : null;
+  const isBlockedByOwnEdit = failedAction?.status === 409 && editor !== null && editor.name === account.user?.name;
+  return isBlockedByOwnEdit ? `Otherwise, it expires within ${editor.expiresInSeconds} s, and you can then try again.` : "";
 }
 
 function describeConnection() {

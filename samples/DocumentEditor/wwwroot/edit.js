@@ -10,7 +10,7 @@ export class Edit {
   hasSaved = false;
   isSaving = false;
 
-  /** Whether the last heartbeat reached the server. */
+  /** Whether the server is reachable, according to the last heartbeat or successful save. */
   isConnected = true;
 
   /** The reason why the edit is over, or null while it's active. */
@@ -20,6 +20,7 @@ export class Edit {
   #handle;
   #heartbeatMilliseconds;
   #onChange;
+  #saveCount = 0;
   #unmarkTab = markAsEditing();
 
   constructor(path, { handle, heartbeatMilliseconds }, text, onChange) {
@@ -44,6 +45,8 @@ export class Edit {
     if (response.ok) {
       this.savedText = text;
       this.hasSaved = true;
+      this.isConnected = true;
+      this.#saveCount++;
     } else if (isOutage(response)) {
       this.savedText = null;
     }
@@ -63,8 +66,11 @@ export class Edit {
 
   async sendHeartbeat() {
     if (!this.isActive) return;
+    const saveCount = this.#saveCount;
     const response = await send("POST", `${this.#path}/heartbeat`, { body: { handle: this.#handle }, timeoutMilliseconds: this.#heartbeatMilliseconds });
-    this.isConnected = response.ok;
+
+    // A save that has succeeded in the meantime is more recent than this heartbeat.
+    this.isConnected = response.ok || saveCount !== this.#saveCount;
 
     // The handle is valid, so a 400 response means that another user has signed in.
     if (response.status === 400) this.#end(signedOutMessage);

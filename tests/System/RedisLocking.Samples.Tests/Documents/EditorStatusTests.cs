@@ -139,6 +139,7 @@ public sealed partial class EditorStatusTests(EditorSite site) : IClassFixture<E
         await ann.ClickAsync("Edit");
 
         await Expect(ann.Banner).ToContainTextAsync(ExpirationAdvice());
+        await Expect(ann.Banner).ToContainTextAsync(ShortExpirationAdvice());
         await Expect(ann.Banner).ToBeEmptyAsync(); // The first edit has expired.
         await ann.EditAsync();
     }
@@ -197,6 +198,37 @@ public sealed partial class EditorStatusTests(EditorSite site) : IClassFixture<E
     }
 
     [Fact]
+    public async Task Successful_save_clears_the_warning_of_a_failed_heartbeat()
+    {
+        var document = await site.Database.AddAsync("some text");
+        await using var ann = await StartEditAsync(document, "first");
+
+        // The server still renews the lease, but no heartbeat can clear the warning.
+        await ann.Page.RouteAsync("**/heartbeat", async route =>
+        {
+            await route.FetchAsync();
+            await route.FulfillAsync(new() { Status = 503 });
+        });
+        await Expect(ann.Banner).ToContainTextAsync("The server is unavailable.");
+        await ann.ClickAsync("Save");
+
+        await Expect(ann.Page.Locator("main:has(#banner:empty) #editor")).ToHaveTextAsync("Saved.");
+        await ann.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [Fact]
+    public async Task Address_with_a_trailing_slash_shows_the_document()
+    {
+        var document = await site.Database.AddAsync("some text");
+        await using var bob = await site.OpenAsync(site.B, "bob", document);
+
+        await bob.Page.GotoAsync($"/documents/{document}/");
+
+        await Expect(bob.Stored).ToHaveTextAsync("some text");
+        await Expect(bob.Page.Locator("#saved-by")).ToBeEmptyAsync();
+    }
+
+    [Fact]
     public async Task Page_of_a_missing_document_has_no_Edit_button()
     {
         await using var bob = await site.OpenAsync(site.B, "bob", await site.Database.AddAsync("some text"));
@@ -209,6 +241,10 @@ public sealed partial class EditorStatusTests(EditorSite site) : IClassFixture<E
 
     [GeneratedRegex("it expires within [1-9] s, and you can then try again", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ExpirationAdvice();
+
+    // The page polls every three seconds.
+    [GeneratedRegex("it expires within [0-4] s", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex ShortExpirationAdvice();
 
     private async Task<EditorPage> StartEditAsync(int document, string text)
     {
