@@ -4,6 +4,7 @@ namespace RedisLocking.Jobs;
 /// Reserves the name of a cron job, by recording its scheduler with the job's type and the current time. All instances of a job share one
 /// reservation, and any of them renews it. The <c>since</c> parameters are the time after which the occurrences of the schedule are due.
 /// </summary>
+/// <remarks>The job is registered before each write, so that a record that the store has lost shows when it was created again.</remarks>
 /// <param name="job">The job.</param>
 /// <param name="createJob">Creates an object for the job's record, which writes the specified scheduler.</param>
 /// <param name="time">The clock.</param>
@@ -32,7 +33,7 @@ internal sealed class JobNameReservation(CronJob job, Func<JobScheduler, IDistri
     public async Task ReleaseAsync(DateTimeOffset since, CancellationToken cancellationToken)
     {
         var record = createJob(job.Scheduler with { JobType = null });
-        var status = await record.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        var status = await record.RegisterAsync(cancellationToken).ConfigureAwait(false);
         if (JobOwnership.FindConflict(job, status) is null)
             await record.RecordSchedulerAsync(since, cancellationToken).ConfigureAwait(false);
     }
@@ -47,7 +48,7 @@ internal sealed class JobNameReservation(CronJob job, Func<JobScheduler, IDistri
 
     private async Task RenewAsync(DateTimeOffset since, CancellationToken cancellationToken)
     {
-        var status = await createJob(job.Scheduler).GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        var status = await createJob(job.Scheduler).RegisterAsync(cancellationToken).ConfigureAwait(false);
         if (JobOwnership.FindConflict(job, status) is null)
             await ReserveAsync(since, status.Now, cancellationToken).ConfigureAwait(false);
     }

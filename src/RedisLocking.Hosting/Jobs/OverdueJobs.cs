@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Determines from a job's record whether it had an occurrence that nothing started or retried. It uses only the store's time.</summary>
+/// <summary>Determines whether a job's record lacks the start or the retry of an occurrence. It uses only the store's time.</summary>
 internal static class OverdueJobs
 {
     /// <summary>The grace time for a job that <c>AddCronJob</c> hosts. It allows for a restart of all instances.</summary>
@@ -19,7 +19,8 @@ internal static class OverdueJobs
         var schedule = ParseSchedule(job.Schedule);
 
         // A scheduler is allowed to skip the occurrences that were due during a run, or before its schedule applied.
-        var handledUntil = new[] { status.LastStarted, status.LastSuccess, status.ScheduledSince }.Max();
+        // Nothing is known about the occurrences before the record was created, because the store might have lost a previous record.
+        var handledUntil = new[] { status.LastStarted ?? status.Registered, status.LastSuccess, status.ScheduledSince }.Max();
         if (schedule is null || handledUntil is not { } from || from - status.Now > Occurrences.MaxAhead)
             return null;
 

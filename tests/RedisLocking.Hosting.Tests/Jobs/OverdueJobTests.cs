@@ -90,6 +90,22 @@ public sealed class OverdueJobTests
         }
     }
 
+    [Theory]
+    [InlineData(34, false)]
+    [InlineData(35, true)]
+    public void Job_whose_record_was_lost_is_overdue_only_for_an_occurrence_after_the_loss(int minutesLater, bool expected)
+    {
+        var recreated = Midnight.AddMinutes(30);
+        var status = new JobStatus(recreated.AddMinutes(minutesLater), LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null)
+        {
+            Registered = recreated,
+            Scheduler = new("Shop") { Schedule = Hourly },
+            ScheduledSince = Midnight.AddDays(-30),
+        };
+
+        OverdueJobs.IsOverdue(new JobInfo("report", JobState.NotStarted, status, Holder: null)).ShouldBe(expected);
+    }
+
     private static JobInfo CreateFailedJob(string schedule, int minutesLater, DateTimeOffset? lastSuccess)
     {
         var job = CreateJob(schedule, Midnight, minutesLater);
