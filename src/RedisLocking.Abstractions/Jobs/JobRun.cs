@@ -14,4 +14,10 @@ public sealed record JobRun(DateTimeOffset Occurrence, int Attempt, ILockLease L
     /// interrupted run.
     /// </summary>
     public FencingToken FencingToken => Lease.FencingToken;
+
+    /// <summary>
+    /// Gets a value indicating whether this is an extra run that an operator has requested. It has only one attempt. Its <see cref="Occurrence"/>
+    /// is the time of the request, and has a fraction of a second, so that it differs from every scheduled occurrence.
+    /// </summary>
+    public bool IsRequested { get; init; }
 }

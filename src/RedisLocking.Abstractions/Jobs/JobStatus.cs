@@ -28,4 +28,10 @@ public sealed record JobStatus(DateTimeOffset Now, DateTimeOffset? LastStarted, 
     /// hasn't started yet.
     /// </summary>
     public bool IsRetryRequested { get; init; }
+
+    /// <summary>Gets the latest run that <see cref="ILockAdministration.RequestJobRunAsync"/> has requested, or null if there is none.</summary>
+    public RequestedRun? LastRequestedRun { get; init; }
+
+    /// <summary>Gets the number of requested runs that have started.</summary>
+    public int RequestedRunCount { get; init; }
 }

@@ -77,12 +77,14 @@ internal sealed class AttemptTelemetry : IDisposable
 
         // If the host was started inside a span, all attempts would otherwise share that span's trace.
         Activity.Current = null;
-        KeyValuePair<string, object?>[] tags =
+        List<KeyValuePair<string, object?>> tags =
         [
             new(JobMetrics.NameTag, _job.Value),
             new("redislocking.job.occurrence", _run.Occurrence.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture)),
             new("redislocking.job.attempt", _run.Attempt),
         ];
+        if (_run.IsRequested)
+            tags.Add(new("redislocking.job.requested", true));
         _activity = Source.StartActivity("job.run", ActivityKind.Internal, parentContext: default, tags);
     }
 

@@ -62,7 +62,26 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
         if (firstPending > status.Now || rule == MissedRuns.RunAll)
             return (firstPending, SkippedFrom: null);
 
-        return SkipMissedOccurrences(firstPending, status);
+        return SelectDelayedOccurrence(firstPending, status) ?? SkipMissedOccurrences(firstPending, status);
+    }
+
+    /// <summary>Selects an occurrence that a requested run has delayed, or returns null if there is none. Such an occurrence isn't missed.</summary>
+    private (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom)? SelectDelayedOccurrence(DateTimeOffset firstPending, JobStatus status)
+    {
+        if (status.LastRequestedRun is not { StartedAt: { } startedAt } run)
+            return null;
+
+        // After a crash, the end of the run is unknown, so the occurrences are missed as in any other outage.
+        var delayedUntil = run.State == RequestedRunState.Running ? status.Now : run.FinishedAt;
+        var isDelayed = firstPending <= delayedUntil && delayedUntil <= status.Now;
+        if (!isDelayed)
+            return null;
+        if (firstPending > startedAt)
+            return (firstPending, SkippedFrom: null);
+
+        // Occurrences that were already due are handled as they would have been when the requested run started.
+        var selected = SkipMissedOccurrences(firstPending, status with { Now = startedAt });
+        return selected.Occurrence <= delayedUntil ? selected : null;
     }
 
     /// <summary>Selects the latest due occurrence, or the one after it if <see cref="MissedRuns.Skip"/> also skips the latest.</summary>

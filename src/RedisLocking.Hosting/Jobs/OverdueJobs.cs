@@ -25,7 +25,8 @@ internal static class OverdueJobs
             return null;
 
         var isInMinHold = job.Holder is { } holder && LeaseIdText.IsReleased(holder.LeaseId);
-        if (job.State == JobState.Running || isInMinHold)
+        var isRunning = job.State == JobState.Running || status.LastRequestedRun?.State == RequestedRunState.Running;
+        if (isRunning || isInMinHold)
             return false;
 
         // Only AddCronJob records its schedule in advance.
@@ -33,7 +34,7 @@ internal static class OverdueJobs
             return HasMissedExternalRetry(job, schedule, from) || HasMissedExternalStart(schedule, from, status.Now);
 
         var hasMissedHostedStart = status.Now - schedule.GetNext(from) >= HostedGraceTime;
-        if (FindSuccessorSchedule(status, status.Scheduler) is not { } successorText)
+        if (JobSchedulers.FindSuccessorSchedule(status, status.Scheduler) is not { } successorText)
             return hasMissedHostedStart;
         if (ParseSchedule(successorText) is not { } successor)
             return hasMissedHostedStart ? null : false;
@@ -41,16 +42,6 @@ internal static class OverdueJobs
         // The record doesn't show whether the job has moved back to AddCronJob, so both schedulers must have missed an occurrence.
         var hasMissedBothStarts = hasMissedHostedStart && HasMissedExternalStart(successor, from, status.Now);
         return hasMissedBothStarts || HasMissedExternalRetry(job, successor, from);
-    }
-
-    /// <summary>Returns the schedule of the last run if another scheduler started it after the recorded schedule took effect, or else null.</summary>
-    private static string? FindSuccessorSchedule(JobStatus status, JobScheduler recorded)
-    {
-        if (status.StartedBy is not { } starter || status.LastStarted <= status.ScheduledSince)
-            return null;
-
-        var isSameScheduler = starter.Application == recorded.Application && starter.Environment == recorded.Environment;
-        return isSameScheduler ? null : starter.Schedule;
     }
 
     /// <summary>Determines whether a failed job has waited too long for another attempt. A crontab makes only one attempt on each host.</summary>

@@ -68,6 +68,12 @@ internal sealed class InMemoryAdministration(InMemoryLockTable table, InMemoryJo
             : new ValueTask<JobRetryOutcome>(jobs.Retry(name, occurrence, attempts));
     }
 
+    public ValueTask<JobRunRequestOutcome> RequestJobRunAsync(LockName name, int? requestedRunCount = null, CancellationToken cancellationToken = default)
+    {
+        JobRunRequests.ThrowIfInvalid(name, requestedRunCount);
+        return JobRunRequests.RequestAsync(jobs, name, requestedRunCount, cancellationToken);
+    }
+
     private static void ValidateListing(string prefix, int size)
     {
         ArgumentNullException.ThrowIfNull(prefix);

@@ -8,7 +8,7 @@ namespace RedisLocking.Jobs;
 /// Stores job records in memory for the lifetime of the provider. An existing record is changed only under the table's gate. The gate is the lock that guards
 /// the lock table. An occurrence is one scheduled time of a job.
 /// </summary>
-internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider time) : IJobRecords
+internal sealed partial class InMemoryJobRecords(InMemoryLockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();
     private readonly ConcurrentDictionary<LockName, (JobScheduler Scheduler, DateTimeOffset Since)> _schedulers = new();
@@ -16,8 +16,7 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
     public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
-        return new(GetStatus(name, GetRecordOrEmpty(name, time.GetUtcNow())));
+        return new(GetInfo(name).Status);
     }
 
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
@@ -117,7 +116,7 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
         return table.RunWithHolder(name, holderId =>
         {
             var record = GetRecordOrEmpty(name, now);
-            var status = GetStatus(name, record);
+            var status = GetStatus(name, record, holderId);
             return new JobInfo(name, JobStates.GetState(status, record.MaxAttempts, record.WasStartedBy(holderId)), status, Holder: null);
         });
     }
@@ -145,9 +144,15 @@ internal sealed class InMemoryJobRecords(InMemoryLockTable table, TimeProvider t
         });
     }
 
-    private JobStatus GetStatus(LockName name, Record record)
+    private JobStatus GetStatus(LockName name, Record record, string? holderId)
     {
-        var status = record.Status with { IsRetryRequested = record.IsRetryRequested };
+        var stored = FindRun_NeedsGate(name, record.Status.Now, holderId);
+        var status = record.Status with
+        {
+            IsRetryRequested = record.IsRetryRequested,
+            LastRequestedRun = stored?.Run,
+            RequestedRunCount = stored?.Count ?? 0,
+        };
         if (_schedulers.TryGetValue(name, out var lastScheduler))
             status = status with { Scheduler = lastScheduler.Scheduler, ScheduledSince = lastScheduler.Since };
         return status;

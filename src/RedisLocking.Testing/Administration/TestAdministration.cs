@@ -51,6 +51,14 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
         return await Inner.RetryJobAsync(name, occurrence, attempts, cancellationToken).ConfigureAwait(false);
     }
 
+    public async ValueTask<JobRunRequestOutcome> RequestJobRunAsync(
+        LockName name, int? requestedRunCount = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        await SimulateCallAsync(name, cancellationToken).ConfigureAwait(false);
+        return await Inner.RequestJobRunAsync(name, requestedRunCount, cancellationToken).ConfigureAwait(false);
+    }
+
     private async ValueTask<ForcedRelease?> ForceAsync(LockName name, Func<ValueTask<ForcedRelease?>> force, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);

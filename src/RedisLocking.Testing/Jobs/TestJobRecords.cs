@@ -47,4 +47,22 @@ internal sealed class TestJobRecords(TestStore store) : IJobRecords
         await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
         await Inner.CancelAsync(lease, attempt, cancellationToken).ConfigureAwait(false);
     }
+
+    public async ValueTask<JobRunRequestOutcome> RequestRunAsync(LockName name, int requestedRunCount, CancellationToken cancellationToken)
+    {
+        await store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken).ConfigureAwait(false);
+        return await Inner.RequestRunAsync(name, requestedRunCount, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<DateTimeOffset?> StartRequestedRunAsync(JobLease lease, CancellationToken cancellationToken)
+    {
+        await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
+        return await Inner.StartRequestedRunAsync(lease, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<bool> FinishRequestedRunAsync(JobLease lease, RequestedRunState result, CancellationToken cancellationToken)
+    {
+        await store.SimulateCallAndRecordOutageAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
+        return await Inner.FinishRequestedRunAsync(lease, result, cancellationToken).ConfigureAwait(false);
+    }
 }

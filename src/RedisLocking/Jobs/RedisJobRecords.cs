@@ -10,7 +10,7 @@ namespace RedisLocking.Jobs;
 /// <remarks>
 /// The record tracks which <em>occurrences</em> (scheduled run times) of the job were started and completed.
 /// </remarks>
-internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
+internal sealed partial class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
     /// <summary>The suffix that turns the key of a job's mutex into the key of its record.</summary>
     public const string KeySuffix = ":job";
@@ -61,21 +61,10 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
             throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
         if (status != "completed")
             return false;
-        if (acks is null)
-            return true;
 
-        try
-        {
-            // Wait for the replicas, because a failover could otherwise keep the lease but lose the completion. If the wait fails, the caller
-            // retries on the new primary.
-            await acks.WaitAsync(runner.Keys.ForLock(lease.Name).Lock, GetEntryId(lease)).ConfigureAwait(false);
-            return true;
-        }
-        catch (StoreFailure failure)
-        {
-            var message = $"The completion of job '{lease.Name}' is recorded, but the replicas have not acknowledged it.";
-            throw new LockUnavailableException(lease.Name, message, failure);
-        }
+        // A failover could otherwise keep the lease but lose the completion.
+        await WaitForReplicasAsync(lease, "completion").ConfigureAwait(false);
+        return true;
     }
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
@@ -112,6 +101,23 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         };
     }
 
+    // If the wait fails, the caller retries its write on the new primary.
+    private async Task WaitForReplicasAsync(JobLease lease, string change)
+    {
+        if (acks is null)
+            return;
+
+        try
+        {
+            await acks.WaitAsync(runner.Keys.ForLock(lease.Name).Lock, GetEntryId(lease)).ConfigureAwait(false);
+        }
+        catch (StoreFailure failure)
+        {
+            var message = $"The {change} of job '{lease.Name}' is recorded, but the replicas have not acknowledged it.";
+            throw new LockUnavailableException(lease.Name, message, failure);
+        }
+    }
+
     // Returns the lease ID as Redis stores it. If the lock was passed from one caller to another within this process, the lease ID has the form
     // "<entry ID>.<pass number>", and Redis has only the entry ID. A dot before the last slash belongs to the entry ID.
     private static string GetEntryId(JobLease lease)
@@ -123,7 +129,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     private static DateTimeOffset? FromSeconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeSeconds((long)time);
 
-    private static DateTimeOffset? FromMilliseconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeMilliseconds((long)time);
+    private static DateTimeOffset? FromMilliseconds(RedisValue time) => time.IsNullOrEmpty ? null : DateTimeOffset.FromUnixTimeMilliseconds((long)time);
 
     private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
@@ -151,6 +157,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
             Scheduler = JobSchedulers.Parse(fields[StatusField.Scheduler]),
             ScheduledSince = FromMilliseconds(fields[StatusField.ScheduledSince]),
             IsRetryRequested = isRetryCurrent && attempts < (int?)fields[StatusField.AllowedAttempt],
+            LastRequestedRun = ParseRequestedRun(fields),
+            RequestedRunCount = (int)fields[StatusField.RunCount],
         };
     }
 
@@ -198,6 +206,11 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         public const int RetriedOccurrence = 12;
         public const int AllowedAttempt = 13;
         public const int Now = 14;
-        public const int IsAttemptHoldingMutex = 15;
+        public const int RunCount = 15;
+        public const int RunState = 16;
+        public const int RunRequested = 17;
+        public const int RunStarted = 18;
+        public const int RunFinished = 19;
+        public const int IsAttemptHoldingMutex = 20;
     }
 }

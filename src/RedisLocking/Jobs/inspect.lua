@@ -12,5 +12,5 @@ if redis.call('TYPE', KEYS[1]).ok ~= 'hash' then
   return {}
 end
 local fields = read_status(clock_ms())
-fields[16] = is_running(read_job()) and 1 or 0
+fields[21] = is_running(read_job()) and 1 or 0
 return fields

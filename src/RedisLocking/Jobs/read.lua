@@ -3,6 +3,7 @@
 -- A repeated or late copy is harmless, because it changes no record that exists.
 --
 -- KEYS[1]  the record
+-- KEYS[2]  the lock
 -- ARGV[1]  optional: how long a new record lasts in ms
 -- Returns  the fields of Jobs/status.lua, with the clock in ms
 -- Needs    Jobs/record.lua, Jobs/status.lua, Scripting/clock.lua

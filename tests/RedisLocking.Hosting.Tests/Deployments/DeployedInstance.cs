@@ -31,6 +31,8 @@ internal sealed class DeployedInstance : IAsyncDisposable
     /// <summary>Gets the occurrences of the long runs, as Unix times.</summary>
     public IEnumerable<long> LongRuns => GetNumbers("long").Select(static numbers => numbers[0]);
 
+    public int RequestedRunCount => GetNumbers("requested").Count();
+
     public IEnumerable<(long Occurrence, long Attempt)> FinishedRuns => GetNumbers("finished").Select(static numbers => (numbers[0], numbers[1]));
 
     public IEnumerable<(long FencingToken, long Timestamp)> LeaderSteps => GetNumbers("leading").Select(static numbers => (numbers[0], numbers[1]));

@@ -8,7 +8,7 @@ namespace RedisLocking.Hosting.Tests.Deployments;
 /// complete exactly once, and the tasks of two leaders can overlap only after a pause.
 /// </summary>
 [Tier.System]
-public sealed class EverydayOperationTests : IAsyncLifetime
+public sealed partial class EverydayOperationTests : IAsyncLifetime
 {
     private const string OriginalClass = "Report";
     private const string RenamedClass = "RenamedReport";

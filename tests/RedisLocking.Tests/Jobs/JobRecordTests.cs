@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Jobs;
 
 /// <summary>
 /// Tests job records that applications share, and that earlier versions have stored. Version 0.3.0 writes format 1, 0.4.0 to 0.7.0 write
-/// format 2, 0.8.0 to 0.13.0 write format 3, and 0.14.0 writes format 4.
+/// format 2, 0.8.0 to 0.13.0 write format 3, 0.14.0 writes format 4, and 0.15.0 writes format 5.
 /// </summary>
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
@@ -40,7 +40,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_5()
+    public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_6()
     {
         await Server.CliAsync("HMSET", RecordKey, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
@@ -52,7 +52,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         (await Server.CliAsync("HMGET", RecordKey, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
-            ["5", "1704160800", "1", "1704160800", "1704000000123"]);
+            ["6", "1704160800", "1", "1704160800", "1704000000123"]);
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 
         var after = await Job.GetStatusAsync().WithTestTimeout();
         after.ShouldBe(before with { Now = after.Now, Scheduler = reserving });
-        (await Server.CliAsync("HMGET", RecordKey, "version", "scheduler")).Texts.ShouldBe(["5", $"{StoredScheduler}\nShop.Report, Shop\n1704074400250"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version", "scheduler")).Texts.ShouldBe(["6", $"{StoredScheduler}\nShop.Report, Shop\n1704074400250"]);
         (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
@@ -98,12 +98,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
-        await Server.CliAsync("HMSET", RecordKey, "version", "6", "scheduler", "Shop\n\n\n\n\nmore");
+        await Server.CliAsync("HMSET", RecordKey, "version", "7", "scheduler", "Shop\n\n\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
-        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["6"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["7"]);
     }
 
     [Fact]

@@ -35,4 +35,14 @@ internal interface IJobRecords
     /// attempt is counted again.
     /// </summary>
     ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken);
+
+    /// <summary>Requests an extra run, unless one is running or the number of started ones differs. A pending request is replaced.</summary>
+    ValueTask<JobRunRequestOutcome> RequestRunAsync(LockName name, int requestedRunCount, CancellationToken cancellationToken);
+
+    /// <summary>Records the start of the requested run, and returns the time of its request. Returns null if no request is pending.</summary>
+    /// <exception cref="LockLostException">The lease does not hold the mutex.</exception>
+    ValueTask<DateTimeOffset?> StartRequestedRunAsync(JobLease lease, CancellationToken cancellationToken);
+
+    /// <summary>Records the result of the requested run that this lease has started. Returns false if the lease does not hold the mutex.</summary>
+    ValueTask<bool> FinishRequestedRunAsync(JobLease lease, RequestedRunState result, CancellationToken cancellationToken);
 }

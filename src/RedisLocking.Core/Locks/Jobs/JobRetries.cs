@@ -19,7 +19,7 @@ internal static class JobRetries
         JobRetryOutcome.AlreadyCompleted => "The occurrence is already complete.",
         JobRetryOutcome.Superseded => "A later occurrence has started, so this one no longer runs.",
         JobRetryOutcome.NotStarted => "The occurrence has never started. Check the name of the job.",
-        JobRetryOutcome.Running => "An attempt is still running.",
+        JobRetryOutcome.Running => "An attempt was still running.",
         _ => "The number of attempts has changed. Check the state of the job before you retry it again.",
     };
 }

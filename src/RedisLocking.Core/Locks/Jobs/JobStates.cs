@@ -11,6 +11,10 @@ internal static class JobStates
     public const string Running = "running";
     public const string Succeeded = "succeeded";
     public const string NotStarted = "not-started";
+    public const string Requested = "requested";
+    public const string Failed = "failed";
+    public const string Interrupted = "interrupted";
+    public const string Expired = "expired";
 
     private static readonly string[] FailedFirst = [Abandoned, Unknown, Retrying, Running, Succeeded, NotStarted];
 
@@ -42,6 +46,17 @@ internal static class JobStates
         JobState.Succeeded => Succeeded,
         JobState.NotStarted => NotStarted,
         _ => Unknown,
+    };
+
+    /// <summary>Returns the name of a requested run's state in the job record, the HTTP API and the command-line tool.</summary>
+    public static string Format(RequestedRunState state) => state switch
+    {
+        RequestedRunState.Requested => Requested,
+        RequestedRunState.Running => Running,
+        RequestedRunState.Succeeded => Succeeded,
+        RequestedRunState.Failed => Failed,
+        RequestedRunState.Expired => Expired,
+        _ => Interrupted,
     };
 
     /// <summary>Returns a sort key that places abandoned and overdue jobs first, followed by other failed jobs.</summary>

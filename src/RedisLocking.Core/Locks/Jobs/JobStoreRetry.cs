@@ -13,4 +13,8 @@ internal static class JobStoreRetry
         var retry = new OutageRetry(timeout, time, static failure => !failure.IsOtherKind);
         return retry.RunAsync(step, cancellationToken);
     }
+
+    /// <summary>Retries a call of the mutex's holder for one TTL, or until its lease is lost.</summary>
+    public static Task<T> RetryAsync<T>(ILockLease lease, TimeProvider time, Func<ValueTask<T>> call) =>
+        RetryAsync(() => call().AsTask(), lease.Ttl ?? LeaseOptions.DefaultTtl, time, lease.Lost);
 }

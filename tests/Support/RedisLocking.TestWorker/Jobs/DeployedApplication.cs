@@ -15,6 +15,7 @@ namespace RedisLocking.TestWorker.Jobs;
 /// <list type="bullet">
 /// <item>"started" when the host has started, and "flushed" when the background service is stopped.</item>
 /// <item>"long OCCURRENCE" when a long run starts, and "finished OCCURRENCE ATTEMPT" when a short run has done its work.</item>
+/// <item>"requested OCCURRENCE" when a requested run starts. If the key <c>long-requested-run</c> exists, it waits for its cancellation.</item>
 /// <item>"leading TOKEN TIMESTAMP" for each step of the leader's background task.</item>
 /// </list>
 /// </remarks>
@@ -55,6 +56,14 @@ internal static class DeployedApplication
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
             var occurrence = run.Occurrence.ToUnixTimeSeconds();
+            if (run.IsRequested)
+            {
+                Console.WriteLine($"requested {occurrence}");
+                if (await database.KeyExistsAsync("long-requested-run"))
+                    await Task.Delay(Timeout.Infinite, cancellationToken);
+                return;
+            }
+
             var longRun = await database.ListLeftPopAsync("long-runs");
             if (longRun.IsNull)
             {
