@@ -18,7 +18,7 @@ public sealed class ApiDescriptionTests
         document.GetProperty("paths").EnumerateObject().Select(path => path.Name).Order().ShouldBe(
         [
             "/healthz", "/readyz", "/v1/changes", "/v1/contention", "/v1/elections/{name}", "/v1/events", "/v1/history/{name}",
-            "/v1/job-retries/{name}", "/v1/jobs", "/v1/jobs/{name}",
+            "/v1/job-retries/{name}", "/v1/job-runs/{name}", "/v1/jobs", "/v1/jobs/{name}",
             "/v1/kv", "/v1/kv/{key}", "/v1/leases/{lease}", "/v1/leases/{lease}/job/begin", "/v1/leases/{lease}/job/cancel",
             "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/request",
             "/v1/sequences/{name}", "/v1/service", "/v1/waits",

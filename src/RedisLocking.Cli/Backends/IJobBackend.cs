@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Backends;
 
-/// <summary>Lists and retries jobs, and provides the operations of <see cref="IJobRecords"/> for a detached lease. All of them are idempotent.</summary>
+/// <summary>Lists, retries and runs jobs, and provides the operations of <see cref="IJobRecords"/> for a detached lease. All of them are idempotent.</summary>
 internal interface IJobBackend
 {
     Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
@@ -22,4 +22,7 @@ internal interface IJobBackend
 
     /// <summary>Allows the next attempt for an occurrence. Returns the reason if the request is rejected, or null if it's accepted.</summary>
     Task<string?> RetryAsync(LockName name, DateTimeOffset occurrence, int attempts);
+
+    /// <summary>Requests one extra run. Returns the reason if the request is rejected, or null if it's accepted.</summary>
+    Task<string?> RequestRunAsync(LockName name, int requestedRunCount);
 }

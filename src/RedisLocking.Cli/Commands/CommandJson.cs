@@ -12,6 +12,9 @@ internal sealed record LeaseReleased(bool Released);
 /// <summary>Represents the output of <c>retry --json</c>.</summary>
 internal sealed record RetryAccepted(string Name, DateTimeOffset Occurrence, int Attempt);
 
+/// <summary>Represents the output of <c>trigger --json</c>.</summary>
+internal sealed record TriggerAccepted(string Name);
+
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(LeaseGranted))]
 [JsonSerializable(typeof(LeaseReleased))]
@@ -22,4 +25,5 @@ internal sealed record RetryAccepted(string Name, DateTimeOffset Occurrence, int
 [JsonSerializable(typeof(IReadOnlyList<WaitView>))]
 [JsonSerializable(typeof(IReadOnlyList<JobView>))]
 [JsonSerializable(typeof(RetryAccepted))]
+[JsonSerializable(typeof(TriggerAccepted))]
 internal sealed partial class CommandJson : JsonSerializerContext;

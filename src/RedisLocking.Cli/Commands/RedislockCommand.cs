@@ -72,6 +72,7 @@ internal static class RedislockCommand
         new BreakCommand().Create(host),
         new JobsCommand().Create(host),
         new RetryCommand().Create(host),
+        new TriggerCommand().Create(host),
         new BenchCommand().Create(host),
         new DoctorCommand().Create(host),
         CompletionsCommand.Create(host),

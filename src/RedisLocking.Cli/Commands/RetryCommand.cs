@@ -26,7 +26,10 @@ internal sealed class RetryCommand
         var time = JobTable.FormatTime(occurrence);
         var reason = await backend.RetryAsync(name, occurrence, status.Attempts).ConfigureAwait(false);
         if (reason is not null)
-            throw CreateRejection($"job '{name}' cannot be retried for {time}. {reason}");
+        {
+            var advice = occurrence == status.LastCompleted ? " For an extra run of an AddCronJob job, use 'redislock trigger'." : "";
+            throw CreateRejection($"job '{name}' cannot be retried for {time}. {reason}{advice}");
+        }
 
         report.WriteResult(
             new RetryAccepted(name.Value, occurrence, status.Attempts + 1),

@@ -14,6 +14,9 @@ internal static class ExitCodes
     /// <summary><c>retry</c>: the job has no occurrence that can be retried.</summary>
     public const int NotRetryable = 1;
 
+    /// <summary><c>trigger</c>: the request for an extra run was rejected.</summary>
+    public const int NotRunnable = 1;
+
     /// <summary>EX_USAGE: the command line is invalid.</summary>
     public const int Usage = 64;
 

@@ -31,5 +31,11 @@ internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
         return JobRetries.FindRejectionReason(outcome);
     }
 
+    public async Task<string?> RequestRunAsync(LockName name, int requestedRunCount)
+    {
+        var outcome = await locks.Administration.RequestJobRunAsync(name, requestedRunCount).ConfigureAwait(false);
+        return JobRunRequests.FindRejectionReason(outcome);
+    }
+
     private JobLease ToJobLease(AcquiredLease lease) => JobLease.From(locks.Attach(new LeaseHandle(lease.Handle)));
 }

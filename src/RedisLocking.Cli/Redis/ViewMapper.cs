@@ -32,7 +32,10 @@ internal static class ViewMapper
         job.Status.Attempts,
         job.Status.LastSuccess,
         job.Holder is null ? null : MapHolder(job.Holder),
-        OverdueJobs.IsOverdue(job));
+        OverdueJobs.IsOverdue(job))
+    {
+        LastRequestedRun = job.Status.LastRequestedRun is { } run ? new(JobStates.Format(run.State), run.RequestedAt, run.StartedAt, run.FinishedAt) : null,
+    };
 
     public static HolderView MapHolder(LockHolder holder) => new(
         holder.LeaseId,

@@ -49,7 +49,10 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail, 
     public string Text => Detail ?? Title ?? "no details were provided";
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    Converters = [typeof(JsonStringEnumConverter<RequestedRunState>)])]
 [JsonSerializable(typeof(AcquireBody))]
 [JsonSerializable(typeof(GrantedBody))]
 [JsonSerializable(typeof(NamedBody))]

@@ -19,6 +19,8 @@ internal static class ServicePaths
 
     public static string JobRetry(LockName name) => "v1/job-retries/" + Uri.EscapeDataString(name.Value);
 
+    public static string JobRun(LockName name) => "v1/job-runs/" + Uri.EscapeDataString(name.Value);
+
     /// <summary>Returns the path and query for one page of a listing, such as <c>locks</c>.</summary>
     public static string Page(string collection, string prefix, string? cursor)
     {
@@ -32,6 +34,6 @@ internal static class ServicePaths
     public static bool HasName(HttpRequestMessage request, LockName name)
     {
         var path = request.RequestUri!.OriginalString.Split('?')[0];
-        return path == Lock(name) || path == Election(name) || path == Job(name) || path == JobRetry(name);
+        return path == Lock(name) || path == Election(name) || path == Job(name) || path == JobRetry(name) || path == JobRun(name);
     }
 }

@@ -14,9 +14,19 @@ internal static class JobTable
     public static void Write(IReadOnlyList<JobView> jobs)
     {
         if (jobs.Count == 0)
+        {
             AnsiConsole.WriteLine("no jobs are recorded");
-        else
-            AnsiConsole.Write(TextTable.Create(Titles, [.. jobs.Select(GetTerminalCells)], unwrappedColumns: 2));
+            return;
+        }
+
+        AnsiConsole.Write(TextTable.Create(Titles, [.. jobs.Select(GetTerminalCells)], unwrappedColumns: 2));
+
+        // The table has no room for another column on a narrow terminal.
+        foreach (var job in jobs)
+        {
+            if (job.LastRequestedRun is { } run)
+                AnsiConsole.WriteLine($"{new LockName(job.Name)}: {Describe(run)}");
+        }
     }
 
     public static void WriteLines(IReadOnlyList<JobView> jobs, TextWriter output)
@@ -31,8 +41,15 @@ internal static class JobTable
 
     public static string FormatTime(DateTimeOffset? time) => time?.ToString("u", CultureInfo.InvariantCulture) ?? "";
 
+    private static string Describe(RequestedRunView run)
+    {
+        var started = run.StartedAt is null ? "" : $", started {FormatTime(run.StartedAt)}";
+        var finished = run.FinishedAt is null ? "" : $", finished {FormatTime(run.FinishedAt)}";
+        return $"extra run {run.State} (requested {FormatTime(run.RequestedAt)}{started}{finished})";
+    }
+
     private static string GetOverdueReason(JobView job) =>
-        job.State == JobStates.Retrying ? "its next attempt was not started" : "an occurrence was not started";
+        job.State == JobStates.Retrying ? "its next attempt is not recorded" : "the start of an occurrence is not recorded";
 
     private static string[] GetTerminalCells(JobView job) => GetCells(job with
     {

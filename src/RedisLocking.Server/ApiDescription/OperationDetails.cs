@@ -26,6 +26,7 @@ internal static class OperationDetails
         ["revision"] = "A revision, or a time in microseconds since 1970. If omitted, the current value is read.",
         ["ttl"] = "The time after which the value expires: a number and a unit, such as 30s. If omitted, the value doesn't expire.",
         ["sort"] = "The sort order: most waiters first, by name, by holder, or longest held first. A leading minus sign reverses the order.",
+        ["requestedRunCount"] = "The job's `requestedRunCount`. If another requested run has started since you read it, the request is rejected.",
         ["cursor"] = "The `next` value of the previous page. If omitted, the first page is returned.",
         ["size"] = "The requested number of items. A page can contain fewer, and a page of locks or jobs can also contain more.",
         ["minimum"] = "The first number of the sequence, 0 or more. Default: 1. Send the same range with every request.",

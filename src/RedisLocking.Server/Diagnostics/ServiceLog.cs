@@ -110,4 +110,7 @@ internal static partial class ServiceLog
 
     [LoggerMessage(31, LogLevel.Warning, "{Client} requested a retry of job '{Name}' for {Occurrence:u}. Attempt: {Attempt}.")]
     public static partial void JobRetryRequested(this ILogger logger, string client, LockName name, DateTimeOffset occurrence, int attempt);
+
+    [LoggerMessage(32, LogLevel.Warning, "{Client} requested an extra run of job '{Name}'.")]
+    public static partial void JobRunRequested(this ILogger logger, string client, LockName name);
 }

@@ -9,7 +9,7 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Jobs;
 
-/// <summary>Maps the endpoints with which operators list jobs and retry an abandoned occurrence.</summary>
+/// <summary>Maps the endpoints with which operators list jobs, retry an abandoned occurrence, and request an extra run.</summary>
 internal static class JobAdministrationEndpoints
 {
     public static void MapJobAdministration(this IEndpointRouteBuilder routes)
@@ -27,6 +27,15 @@ internal static class JobAdministrationEndpoints
             .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType);
+        routes.MapPost("/job-runs/{**name}", RequestRunAsync).WithName("requestJobRun").RequireAuthorization(Scopes.Admin)
+            .WithMetadata(new QueryNames("requestedRunCount"))
+            .WithSummary("Requests one extra run of a job that `AddCronJob` hosts.")
+            .WithDescription(
+                "An instance starts it within about a minute, or after the run that is in progress. The request expires after an hour. "
+                + "To make the request safe to retry, pass the job's `requestedRunCount`.")
+            .WithMetadata(new ProblemDescription(StatusCodes.Status409Conflict, "`not-runnable`: nothing was changed. `detail` contains the reason."))
+            .Produces<JobRunRequestResponse>(StatusCodes.Status202Accepted)
+            .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }
 
     private static Task<IResult> ListAsync(
@@ -66,5 +75,23 @@ internal static class JobAdministrationEndpoints
         var logger = loggers.CreateLogger(typeof(JobAdministrationEndpoints));
         logger.JobRetryRequested(context.User.Identity?.Name ?? "", requested.Name, occurrence, response.Attempt);
         return TypedResults.Accepted(uri: (string?)null, response);
+    }
+
+    private static async Task<IResult> RequestRunAsync(
+        HttpContext context, RequestedLock requested, ILockAdministration administration, ILoggerFactory loggers, int? requestedRunCount = null)
+    {
+        if (!context.User.CanAccess(requested.Name.Value))
+            return ServiceProblems.NameNotAllowed();
+        if (requestedRunCount < 0)
+            throw ProblemException.BadRequest("requestedRunCount must be 0 or more.");
+
+        // Wait for the outcome even if the client disconnects, so that the request is logged.
+        var outcome = await administration.RequestJobRunAsync(requested.Name, requestedRunCount, CancellationToken.None);
+        if (JobRunRequests.FindRejectionReason(outcome) is { } reason)
+            return ServiceProblems.Create(StatusCodes.Status409Conflict, ProblemCodes.NotRunnable, "The run cannot be requested", reason);
+
+        var logger = loggers.CreateLogger(typeof(JobAdministrationEndpoints));
+        logger.JobRunRequested(context.User.Identity?.Name ?? "", requested.Name);
+        return TypedResults.Accepted(uri: (string?)null, new JobRunRequestResponse(requested.Name.Value));
     }
 }

@@ -33,6 +33,15 @@ internal sealed record JobSummary(
     /// <summary>Whether an administrator has allowed another attempt that hasn't started yet.</summary>
     public bool IsRetryRequested { get; init; }
 
+    /// <summary>The extra run that an administrator last requested. Null if there is none.</summary>
+    public RequestedRunResponse? LastRequestedRun { get; init; }
+
+    /// <summary>The number of requested runs that have started.</summary>
+    public int RequestedRunCount { get; init; }
+
+    /// <summary>Whether <c>AddCronJob</c> hosts the job, so that an administrator can request an extra run.</summary>
+    public bool IsHosted { get; init; }
+
     public static JobSummary From(JobInfo job) => new(
         job.Name.Value,
         JobStates.Format(job.State),
@@ -44,6 +53,9 @@ internal sealed record JobSummary(
         OverdueJobs.IsOverdue(job))
     {
         IsRetryRequested = job.Status.IsRetryRequested,
+        LastRequestedRun = RequestedRunResponse.From(job.Status.LastRequestedRun),
+        RequestedRunCount = job.Status.RequestedRunCount,
+        IsHosted = JobRunRequests.IsHosted(job.Status),
     };
 }
 
@@ -52,3 +64,23 @@ internal sealed record JobSummary(
 /// <param name="Occurrence">The occurrence.</param>
 /// <param name="Attempt">The number of the attempt that is allowed.</param>
 internal sealed record JobRetryResponse(string Name, DateTimeOffset Occurrence, int Attempt);
+
+/// <summary>An accepted request for an extra run.</summary>
+/// <param name="Name">The name of the job.</param>
+internal sealed record JobRunRequestResponse(string Name);
+
+/// <summary>An extra run that an administrator has requested.</summary>
+/// <param name="State">The state of the run. <c>expired</c> means that no instance started it within an hour.</param>
+/// <param name="RequestedAt">The time of the latest request for the run.</param>
+/// <param name="StartedAt">The time when the run started. Null if it hasn't started.</param>
+/// <param name="FinishedAt">The time when the run finished. Null if it hasn't finished, or if a crash or a lost lease has interrupted it.</param>
+internal sealed record RequestedRunResponse(
+    [property: AllowedValues(JobStates.Requested, JobStates.Running, JobStates.Succeeded, JobStates.Failed, JobStates.Interrupted, JobStates.Expired)]
+    string State,
+    DateTimeOffset RequestedAt,
+    DateTimeOffset? StartedAt,
+    DateTimeOffset? FinishedAt)
+{
+    public static RequestedRunResponse? From(RequestedRun? run) =>
+        run is null ? null : new(JobStates.Format(run.State), run.RequestedAt, run.StartedAt, run.FinishedAt);
+}

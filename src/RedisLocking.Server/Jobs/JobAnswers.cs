@@ -20,10 +20,18 @@ internal sealed record JobAnswer(
     /// <summary>Whether an operator has allowed another attempt for the latest occurrence, and that attempt hasn't started yet.</summary>
     public bool IsRetryRequested { get; init; }
 
+    /// <summary>The extra run that an administrator last requested. Null if there is none.</summary>
+    public RequestedRunResponse? LastRequestedRun { get; init; }
+
+    /// <summary>The number of requested runs that have started.</summary>
+    public int RequestedRunCount { get; init; }
+
     public static JobAnswer From(LockName name, JobStatus status) =>
         new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.From(status.StartedBy))
         {
             IsRetryRequested = status.IsRetryRequested,
+            LastRequestedRun = RequestedRunResponse.From(status.LastRequestedRun),
+            RequestedRunCount = status.RequestedRunCount,
         };
 }
 

@@ -13,4 +13,5 @@ namespace RedisLocking.Server.Jobs;
 [JsonSerializable(typeof(RetryJobBody))]
 [JsonSerializable(typeof(JobPageResponse))]
 [JsonSerializable(typeof(JobRetryResponse))]
+[JsonSerializable(typeof(JobRunRequestResponse))]
 internal sealed partial class JobsJson : JsonSerializerContext;

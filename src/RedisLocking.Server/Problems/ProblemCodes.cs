@@ -16,6 +16,7 @@ internal static class ProblemCodes
     public const string NotComparable = "not-comparable";
     public const string NotFound = "not-found";
     public const string NotRetryable = "not-retryable";
+    public const string NotRunnable = "not-runnable";
     public const string OtherKind = "other-kind";
     public const string OutOfRange = "out-of-range";
     public const string PreconditionRequired = "precondition-required";

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Jobs;
 
-/// <summary>Tests the endpoints that list and retry jobs.</summary>
+/// <summary>Tests the endpoints that list, retry and run jobs.</summary>
 [Tier.Unit]
 public sealed class JobAdministrationTests
 {
@@ -71,5 +71,61 @@ public sealed class JobAdministrationTests
         await using var service = await TestService.StartAsync();
 
         (await service.Http.GetAsync("/v1/jobs/", ("RedisLocking-Name", "%2F")))["name"].ShouldBe("/");
+    }
+
+    [Theory]
+    [InlineData("admin", HttpStatusCode.Accepted, 1)]
+    [InlineData("read", HttpStatusCode.Forbidden, 0)]
+    [InlineData("lock", HttpStatusCode.Forbidden, 0)]
+    public async Task Run_request_requires_the_admin_scope_and_is_logged_with_the_name_of_the_key(string scope, HttpStatusCode status, int logCount)
+    {
+        using var log = new RecordedLog(LogLevel.Warning);
+        var settings = DashboardService.CreateKeySettings(0, "on-call", "test-key", scope);
+        await using var service = await TestService.StartAsync("Development", settings, services => services.AddSingleton<ILoggerFactory>(log));
+        using var client = service.Http.WithApiKey("test-key");
+        await RecordHostedJobAsync(service, "night/report");
+
+        (await client.PostAsync("/v1/job-runs/night/report")).Status.ShouldBe(status);
+
+        log.Count("on-call requested an extra run of job 'night/report'").ShouldBe(logCount);
+        var run = (await client.GetAsync("/v1/jobs/night/report"))["lastRequestedRun"];
+        run.StartsWith("""{"state":"requested","requestedAt":""", StringComparison.Ordinal).ShouldBe(status == HttpStatusCode.Accepted, run);
+    }
+
+    [Theory]
+    [InlineData("order:report", HttpStatusCode.Accepted)]
+    [InlineData("billing:report", HttpStatusCode.Forbidden)]
+    public async Task Run_request_is_limited_to_the_prefixes_of_the_API_key(string name, HttpStatusCode status)
+    {
+        await using var service = await TestService.StartAsync(
+            [.. DashboardService.CreateKeySettings(0, "on-call", "test-key", "admin"), "Service:ApiKeys:0:Prefixes:0=order:"]);
+        using var client = service.Http.WithApiKey("test-key");
+        await RecordHostedJobAsync(service, name);
+
+        (await client.PostAsync($"/v1/job-runs/{name}")).Status.ShouldBe(status);
+    }
+
+    [Theory]
+    [InlineData("unknown", "not-runnable", "has no record")]
+    [InlineData("crontab", "not-runnable", "not hosted with AddCronJob")]
+    [InlineData("hosted?requestedRunCount=1", "not-runnable", "number of requested runs has changed")]
+    [InlineData("hosted?requestedRunCount=-1", "bad-request", "0 or more")]
+    [InlineData("hosted?requestedRunCount=x", "bad-request", "wrong type")]
+    public async Task Rejected_run_request_reports_the_reason(string target, string problem, string reason)
+    {
+        await using var service = await TestService.StartAsync();
+        await FailedJob.CreateAsync(service.Services.GetRequiredService<ILockProvider>(), "crontab", "0 2 * * * (UTC)");
+        await RecordHostedJobAsync(service, "hosted");
+
+        var response = await service.Http.PostAsync($"/v1/job-runs/{target}");
+
+        response.Problem.ShouldBe(problem);
+        response["detail"].ShouldContain(reason);
+    }
+
+    private static async Task RecordHostedJobAsync(TestService service, string name)
+    {
+        var job = service.Services.GetRequiredService<ILockProvider>().Job(name, new() { Scheduler = new("Shop") { Schedule = "@daily (UTC)" } });
+        await job.RecordSchedulerAsync(FailedJob.Occurrence);
     }
 }

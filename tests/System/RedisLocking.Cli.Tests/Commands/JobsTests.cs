@@ -1,11 +1,12 @@
 using System.Text.Json;
 using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-/// <summary>Tests <c>redislock jobs</c> and <c>redislock retry</c>.</summary>
+/// <summary>Tests <c>redislock jobs</c>, <c>redislock retry</c> and <c>redislock trigger</c>.</summary>
 public sealed class JobsTests
 {
     private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
@@ -29,13 +30,38 @@ public sealed class JobsTests
         (await RunAsync("retry", name)).ExitCode.ShouldBe(0);
         var listed = JsonElement.Parse((await RunAsync("jobs", "z&", "--json")).Output).EnumerateArray().ShouldHaveSingleItem();
         listed.EnumerateObject().Select(field => field.Name)
-            .ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder", "overdue"]);
+            .ShouldBe(["name", "state", "schedule", "lastStarted", "attempts", "lastSuccess", "holder", "overdue", "lastRequestedRun"]);
         listed.GetProperty("state").GetString().ShouldBe("retrying");
         (await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
 
         var rejected = await RunAsync("retry", name);
         rejected.ExitCode.ShouldBe(1);
-        rejected.Error.ShouldContain("already complete");
+        rejected.Error.ShouldContain("already complete. For an extra run of an AddCronJob job, use 'redislock trigger'.");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Extra_run_is_requested_and_listed_with_Redis_and_with_the_service(bool usesService)
+    {
+        const string name = "night/report&?";
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = usesService ? await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}") : null;
+        Task<Redislock.Result> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
+        await using var locks = Connect(redis);
+        await locks.Job(name, new() { Scheduler = new("Shop") { Schedule = "@daily" } }).RecordSchedulerAsync(Monday);
+        (await RunAsync("trigger", name)).ExitCode.ShouldBe(0);
+        await RequestedRunner.Create(locks, name, lease: null).RunAsync(TimeSpan.Zero, (_, _) => Task.CompletedTask, CancellationToken.None);
+
+        var accepted = await RunAsync("trigger", name, "--json");
+        var listed = await RunAsync("jobs", "--json");
+        var rejected = await RunAsync("trigger", "unknown");
+
+        JsonElement.Parse(accepted.Output).GetProperty("name").GetString().ShouldBe(name);
+        JsonElement.Parse(listed.Output)[0].GetProperty("lastRequestedRun").GetProperty("state").GetString().ShouldBe("requested");
+        (await locks.Job(name).GetStatusAsync()).RequestedRunCount.ShouldBe(1);
+        rejected.ExitCode.ShouldBe(1);
+        rejected.Error.ShouldContain("The job has no record.");
     }
 
     [Theory]
@@ -58,7 +84,7 @@ public sealed class JobsTests
 
         piped.ExitCode.ShouldBe(0);
         piped.Output.ShouldStartWith("stopped\tnot-started\t@daily (UTC)\t\t0\t\t\n");
-        piped.Error.ShouldBe("redislock: job 'stopped' is overdue: an occurrence was not started.\n");
+        piped.Error.ShouldBe("redislock: job 'stopped' is overdue: the start of an occurrence is not recorded.\n");
         JsonElement.Parse(json.Output).EnumerateArray().Select(job => job.GetProperty("overdue").GetRawText()).ShouldBe(["true", "false", "null"]);
         json.Error.ShouldBeEmpty();
     }
@@ -73,7 +99,7 @@ public sealed class JobsTests
 
         var listed = await Redislock.RunAsync(redis, "jobs");
 
-        listed.Error.ShouldBe("redislock: job 'report' is overdue: its next attempt was not started.\n");
+        listed.Error.ShouldBe("redislock: job 'report' is overdue: its next attempt is not recorded.\n");
     }
 
     [Fact]

@@ -106,6 +106,17 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         list.ShouldContain("mutex");
     }
 
+    [Fact]
+    public async Task Requested_run_is_shown_below_the_job_table()
+    {
+        var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await using var locks = new RedisLockProvider(options);
+        await locks.Job("extra:[red]", new() { Scheduler = new("Shop") { Schedule = "@daily" } }).RecordSchedulerAsync(DateTimeOffset.UtcNow);
+        await locks.Administration.RequestJobRunAsync("extra:[red]");
+
+        (await RunInTerminalAsync("", "jobs", "extra:")).ShouldContain("extra:[red]: extra run requested (requested 2");
+    }
+
     private Task<string> RunInTerminalAsync(string input, params string[] arguments) => RunInTerminalAsync(columns: 120, input, arguments);
 
     private async Task<string> RunInTerminalAsync(int columns, string input, params string[] arguments)
