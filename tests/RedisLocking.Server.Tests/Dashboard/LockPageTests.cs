@@ -72,26 +72,6 @@ public sealed class LockPageTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task Force_release_dialog_warns_when_the_holder_changes()
-    {
-        await using var service = await DashboardService.StartAnonymousAsync();
-        var lease = await service.AcquireAsync(Name, owner: "job-7");
-        await browser.VisitAsync(service, async page =>
-        {
-            await page.WaitUntilLiveAsync();
-            await page.ForceRelease.ClickAsync();
-            await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-7 (detached)");
-            await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Force-release" }).FocusAsync();
-
-            await service.ReleaseAsync(lease);
-            await service.AcquireAsync(Name, owner: "job-8");
-            await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-8 (detached)");
-            await Expect(page.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The holders have changed.");
-            await Expect(page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Cancel" })).ToBeFocusedAsync();
-        }, DashboardPage.GetLockAddress(Name));
-    }
-
-    [Fact]
     public async Task Force_release_that_arrives_after_a_change_of_holder_releases_nothing_and_closes_the_dialog()
     {
         await using var service = await DashboardService.StartAnonymousAsync();
@@ -106,7 +86,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
 
             await service.ReleaseAsync(lease);
             await service.AcquireAsync(Name, owner: "job-8");
-            await Expect(page.Dialog.GetByRole(AriaRole.Listitem)).ToHaveTextAsync("job-8 (detached)");
+            await Expect(page.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The listed holders no longer hold the lock.");
             await Expect(page.Button("Force-release")).ToBeDisabledAsync();
             await request.ContinueAsync();
 

@@ -15,6 +15,13 @@ export class Problem extends Error {
   get isOutage() {
     return this.status === 0 || this.status >= 500;
   }
+
+  /** Describes a failed action with one of the two sentences, followed by the cause. */
+  describeAction({ unknown, rejected }) {
+    // The detail of a 503 response would repeat that the outcome is unknown.
+    const cause = this.status === 503 ? "The lock service or its store is unavailable." : this.message;
+    return `${this.isOutage ? unknown : rejected} ${cause}`;
+  }
 }
 
 /** Returns the JSON of the answer. Throws a Problem, or an AbortError if the signal was aborted. */
@@ -52,6 +59,10 @@ export function readJobs(cursor, size, signal) {
 
 export async function retryJob({ name, lastStarted, attempts }) {
   return ask(pathOf("job-retries", name), { method: "POST", body: JSON.stringify({ occurrence: lastStarted, attempts }) });
+}
+
+export async function requestJobRun({ name, requestedRunCount }) {
+  return ask(`${pathOf("job-runs", name)}?${new URLSearchParams({ requestedRunCount })}`, { method: "POST" });
 }
 
 export const eventsPath = prefix => `v1/events?${new URLSearchParams({ prefix })}`;

@@ -1,9 +1,15 @@
 // Takes a lock away from its holders, after a confirmation that names them.
 import { forceRelease } from "./api.js";
+import { openConfirmation } from "./dialog.js";
 import { make, say } from "./dom.js";
 import { many } from "./format.js";
 import { holderText } from "./holder.js";
-import { nameNodes } from "./names.js";
+
+const changeNotes = {
+  gone: "The listed holders no longer hold the lock. Any new holder keeps it.",
+  joined: "The holders have changed. Others now share the lock, and would also lose it.",
+  left: "Some of the listed holders no longer hold the lock.",
+};
 
 /** The button, the confirmation and the result. Calls done() after a change. */
 export function forceButton(name, done) {
@@ -30,68 +36,92 @@ export function forceButton(name, done) {
   return { button, result, show };
 }
 
-function openDialog(place, name, lock, finished) {
-  const list = make("ul", { className: "holders" });
+// The dialog lists the holders at the time when it was opened. The list never changes, so a click can't confirm a holder that has just appeared.
+function openDialog(section, name, listed, finished) {
   const note = make("p", { className: "note", role: "alert" });
-  const cancel = make("button", { type: "button", autofocus: true, textContent: "Cancel" });
+  const consent = make("input", { type: "checkbox" });
+  const consentLabel = make("label", { className: "consent" }, consent, " Also release the holders that aren't listed");
   const confirm = make("button", { type: "button", className: "danger filled", textContent: "Force-release" });
-  const element = make("dialog", { "aria-labelledby": "force-heading", "aria-describedby": "force-text" },
-    make("h2", { id: "force-heading" }, "Force-release ", make("bdi", { className: "mono" }, ...nameNodes(name)), "?"),
-    make("div", { id: "force-text" },
-      make("p", { textContent: "These holders lose the lock:" }), list,
-      make("p", {}, make("strong", { textContent: "Their code continues to run." }),
-        " They detect that the lock is lost, and the next waiter acquires it. Their later writes are rejected only by a resource that compares ",
-        "fencing tokens, because the token of this release is greater than theirs.")),
-    note, make("div", { className: "buttons" }, cancel, confirm));
+  const { element, cancel } = openConfirmation(section, { verb: "Force-release", name, text: describe(listed), controls: [note, consentLabel], confirm });
 
-  let leases = null;
-  let seen = lock;
+  let current = listed;
+  let leaseId = null; // Every request specifies the lease of the first one, so a retry can't release a later holder.
   let isSending = false;
-  function show(next) {
-    seen = next;
-    const now = JSON.stringify(next.holders.map(holder => holder.leaseId));
-    if (now === leases) return;
-    // The user is about to confirm, and has read other names.
-    if (leases !== null) {
-      say(note, next.holderCount === 0 ? "The lock is no longer held." : "The holders have changed. Review the list before you confirm.");
-      cancel.focus();
-    }
-    leases = now;
-    const unnamed = next.holderCount - next.holders.length;
-    list.replaceChildren(
-      ...next.holders.map(holder => make("li", { textContent: holderText(holder) })),
-      ...(unnamed > 0 ? [make("li", { textContent: many(unnamed, "other") })] : []));
-    updateButton();
+  let failure = null;
+
+  function render() {
+    const change = findChange(listed, current);
+    const failureText = failure?.describeAction({ unknown: "It is unknown whether the lock was released.", rejected: "The lock was not released." });
+    say(note, [failureText, changeNotes[change]].filter(Boolean).join(" "));
+    consentLabel.hidden = change !== "joined";
+
+    // After a lost response, a retry reports what happened to the confirmed holder.
+    const hasNothingToRelease = change === "gone" && !failure?.isOutage;
+    const isBlocked = hasNothingToRelease || (change === "joined" && !consent.checked);
+    if (isBlocked && document.activeElement === confirm) cancel.focus();
+    confirm.disabled = isSending || isBlocked;
   }
 
-  function updateButton() {
-    confirm.disabled = isSending || seen.holderCount === 0;
-  }
-
-  cancel.addEventListener("click", () => element.close());
-  element.addEventListener("close", () => element.remove());
-  confirm.addEventListener("click", async () => {
+  async function send() {
+    const isRetry = leaseId !== null;
+    leaseId ??= (findRemaining(listed, current)[0] ?? listed.holders[0]).leaseId;
     isSending = true;
-    updateButton();
-    say(note, "");
+    failure = null;
+    render();
     try {
-      const forced = await forceRelease(name, seen.holders[0].leaseId); // A new holder keeps the lock.
-      element.close();
-      finished(`Force-released from ${forced.holders.map(holderText).join("; ")}. A resource that has seen token ${forced.token} rejects their later writes.`);
+      const forced = await forceRelease(name, leaseId);
+      finish(`Force-released from ${forced.holders.map(holderText).join("; ")}. A resource that has seen token ${forced.token} rejects their later writes.`);
     } catch (problem) {
       if (problem.status === 410) {
-        element.close();
-        finished("The holder that you confirmed no longer holds the lock. Nothing was released.");
-      } else {
-        isSending = false;
-        updateButton();
-        say(note, `${problem.isOutage ? "It is unknown whether the lock was released. " : "The lock was not released. "}${problem.message}`);
+        const effect = isRetry ? "The previous request might have released it. This one released nothing." : "Nothing was released.";
+        finish(`The holder that you confirmed no longer holds the lock. ${effect}`);
+        return;
       }
+      isSending = false;
+      failure = problem;
+      render();
     }
-  });
+  }
 
-  show(lock);
-  place.append(element); // It disappears together with the page.
-  element.showModal();
+  function finish(sentence) {
+    element.close();
+    finished(sentence);
+  }
+
+  function show(lock) {
+    current = lock;
+    render();
+  }
+
+  consent.addEventListener("change", render);
+  confirm.addEventListener("click", send);
+  render();
   return { show };
+}
+
+function describe({ holders, holderCount }) {
+  const items = holders.map(holderText);
+  if (holderCount > holders.length) items.push(many(holderCount - holders.length, "other"));
+  return [
+    make("p", { textContent: "These holders lose the lock:" }),
+    make("ul", { className: "holders" }, ...items.map(textContent => make("li", { textContent }))),
+    make("p", {}, make("strong", { textContent: "Their code continues to run." }),
+      " They detect that the lock is lost, and the next waiter acquires it. Their later writes are rejected only by a resource that compares ",
+      "fencing tokens, because the token of this release is greater than theirs."),
+  ];
+}
+
+function findRemaining(listed, current) {
+  const currentIds = new Set(current.holders.map(holder => holder.leaseId));
+  return listed.holders.filter(holder => currentIds.has(holder.leaseId));
+}
+
+/** Returns a key of changeNotes, or null if the holders are unchanged. The service orders them by expiration, so the order is ignored. */
+function findChange(listed, current) {
+  // Renewals change which holders a truncated list contains, so only their number can be compared.
+  const isTruncated = current.holderCount > current.holders.length || listed.holderCount > listed.holders.length;
+  const remainingCount = isTruncated ? Math.min(listed.holderCount, current.holderCount) : findRemaining(listed, current).length;
+  if (remainingCount === 0) return "gone";
+  if (remainingCount < current.holderCount) return "joined";
+  return remainingCount < listed.holderCount ? "left" : null;
 }
