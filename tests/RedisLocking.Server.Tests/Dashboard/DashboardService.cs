@@ -63,9 +63,17 @@ internal sealed class DashboardService : IAsyncDisposable
     public static async Task<DashboardService> StartAnonymousAsync(RedisCluster cluster, params string[] settings) =>
         new(await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", .. TestService.LongDeadlines, .. settings]), key: null);
 
+    /// <summary>Starts a service without API keys that finds the primary through the Sentinels.</summary>
+    public static async Task<DashboardService> StartAnonymousAsync(RedisWithSentinels redis) =>
+        new(await TestService.StartAsync($"Redis:ConnectionString={redis.SentinelConnectionString}", "Redis:KeyPrefix=locks"), key: null);
+
     /// <summary>Starts an in-memory service with the three API keys and additional settings.</summary>
     public static async Task<DashboardService> StartWithKeysAsync(params string[] settings) =>
         new(await TestService.StartAsync("Production", [.. Keys, .. settings]), AdminKey);
+
+    /// <summary>Starts an in-memory service with the three API keys that lists the locks and jobs of another provider.</summary>
+    public static async Task<DashboardService> StartWithKeysAsync(ILockAdministration administration) =>
+        new(await TestService.StartAsync("Production", Keys, services => services.AddSingleton(administration)), AdminKey);
 
     /// <summary>Starts a service on Redis with a key prefix and the three API keys.</summary>
     public static async Task<DashboardService> StartWithKeysAsync(RedisServer redis, string prefix) =>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Playwright;
 using RedisLocking.Jobs;
+using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.Server.Tests.Jobs;
 using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
@@ -116,6 +117,74 @@ public sealed class JobsPageTests(DashboardBrowser browser)
 
             await Expect(page.Page.Locator("main .result")).ToHaveTextAsync("The retry of export failed.");
             await Expect(page.Button("Retry export")).ToBeVisibleAsync();
+        }, "#/jobs");
+    }
+
+    [Fact]
+    public async Task Notice_reports_that_an_interrupted_retry_must_be_started_again()
+    {
+        await using var service = await DashboardService.StartAnonymousAsync();
+        await FailedJob.CreateAsync(service.Locks, "export");
+        await browser.VisitAsync(service, async page =>
+        {
+            var notice = page.Page.Locator("main .result");
+            await page.Button("Retry export").ClickAsync();
+            await Expect(notice).ToContainTextAsync("within about a minute");
+            using var sigterm = new CancellationTokenSource();
+            var attempt = service.Locks.Job("export", new() { MaxAttempts = 1 })
+                .RunOnceAsync(FailedJob.Occurrence, (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken), sigterm.Token);
+            await Expect(notice).ToHaveTextAsync("The retry of export is running.");
+
+            await sigterm.CancelAsync();
+            await Should.ThrowAsync<OperationCanceledException>(attempt);
+
+            await Expect(page.Page.Locator("tbody .job-state")).ToHaveTextAsync("retry requested");
+            await Expect(notice).ToContainTextAsync("The retry of export was interrupted, and must be started again.");
+        }, "#/jobs");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Job_whose_record_Redis_has_lost_is_not_overdue(bool stopsAfterLoss)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis);
+        var job = service.Locks.Job(JobInstance.Name, new() { Scheduler = new("Shop") { Schedule = $"{JobInstance.Cron} (UTC)" } });
+        await job.RecordSchedulerAsync(JobInstance.LatestOccurrence.AddHours(-1));
+        await using var instance = await JobInstance.StartAsync(service.Locks);
+        await browser.VisitAsync(service, async page =>
+        {
+            var state = page.Page.Locator("tbody .job-state");
+            await Expect(state).ToHaveTextAsync("succeeded");
+
+            await redis.CliAsync("FLUSHALL");
+            if (stopsAfterLoss)
+                await instance.StopAsync();
+
+            // The row has a button when the instance has recorded its schedule again.
+            await instance.WakeUntilAsync(Expect(page.Page.Locator("tr:has(.not-started) button")).ToBeVisibleAsync());
+            await Expect(state).ToHaveTextAsync("not started");
+            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("0 overdue.");
+        }, "#/jobs");
+        instance.Runs.Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Retry_during_an_outage_reports_the_unknown_outcome_once()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await DashboardService.StartAnonymousAsync(redis, TestService.ShortDeadline);
+        await FailedJob.CreateAsync(service.Locks, "export");
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Button("Retry export")).ToBeVisibleAsync();
+            await redis.KillAsync();
+
+            await page.Button("Retry export").ClickAsync();
+
+            await Expect(page.Page.Locator("main .result"))
+                .ToHaveTextAsync("It is unknown whether the retry of export was requested. The lock service or its store is unavailable.");
         }, "#/jobs");
     }
 

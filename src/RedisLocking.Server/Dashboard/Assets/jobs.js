@@ -1,9 +1,9 @@
-// The page that lists the jobs, and lets an administrator retry an abandoned occurrence.
-import { retryJob } from "./api.js";
+// The page that lists the jobs, and lets an administrator retry an abandoned occurrence or request an extra run.
 import { coverageNote } from "./coverage.js";
 import { make, say } from "./dom.js";
 import { many, none, number, time } from "./format.js";
 import { badge, ownerNodes, placeNodes } from "./holder.js";
+import { confirmRun, createRetry, createRunRequest, describeAction } from "./job-actions.js";
 import { JobScan } from "./job-scan.js";
 import { nameNodes, plainName } from "./names.js";
 import { lockAddress } from "./route.js";
@@ -13,13 +13,10 @@ import { arrange, makeRow, makeTable } from "./table.js";
 const title = "Jobs";
 const columns = [
   ["Job", "name"], ["State", "job-state"], ["Schedule", "who-cell"], ["Last occurrence", ""], ["Attempts", "number"], ["Last success", ""],
-  ["Held by", "who-cell"],
+  ["Held by", "who-cell"], ["Extra run", "extra-run"],
 ];
 const failedFirst = ["abandoned", "unknown", "retry-requested", "retrying", "running", "succeeded", "not-started"];
-const retryOutcomes = { running: "is running", succeeded: "succeeded" };
 const maxRows = 1_000;
-const retryNote = "An instance that hosts the job with AddCronJob starts it within about a minute. "
-  + "For redislock run --cron, run the crontab line yourself before the next occurrence. With any other scheduler, start that occurrence again.";
 
 export function openJobs(route, { isAdministrator, prefixes, refresh }) {
   const scan = new JobScan();
@@ -27,7 +24,7 @@ export function openJobs(route, { isAdministrator, prefixes, refresh }) {
   const summary = makeSummary();
   const result = make("p", { className: "result", role: "status", tabIndex: -1, hidden: true });
   let rows = new Map();
-  let retried = null; // The job as it was when its retry was requested, until that attempt has completed.
+  let sent = null; // The administrator's last action, and its problem if the request failed.
 
   async function read(signal) {
     await scan.advance(signal);
@@ -36,54 +33,43 @@ export function openJobs(route, { isAdministrator, prefixes, refresh }) {
     // An unchanged job reuses its row, which preserves the focus and the selection.
     rows = new Map(jobs.slice(0, maxRows).map(job => {
       const key = JSON.stringify({ ...job, holder: job.holder?.leaseId });
-      return [key, rows.get(key) ?? makeRow(table, createCells(job, createActions(job)))];
+      return [key, rows.get(key) ?? makeRow(table, createCells(job, createRetryButton(job), createRunButton(job)))];
     }));
     arrange(table, [...rows.values()]);
     table.element.hidden = jobs.length === 0;
     summary.show(summarize(jobs, scan.readAt), scan.readAt);
-    if (retried !== null) showRetryProgress(scan.jobs.get(retried.name));
+    showNotice();
     return scan.readAt;
   }
 
-  function showRetryProgress(job) {
-    // After the next occurrence has started, the job's state no longer describes the retry.
-    if (job?.lastStarted !== retried.lastStarted) {
-      result.hidden = true;
-      retried = null;
-      return;
-    }
-
-    const hasStarted = job.attempts > retried.attempts;
-    if (!hasStarted) return;
-    say(result, `The retry of ${plainName(job.name)} ${retryOutcomes[job.state] ?? "failed"}.`);
-    if (job.state !== "running") retried = null;
+  function showNotice() {
+    const notice = sent === null ? "" : describeAction(sent.action, sent.problem, scan.jobs.get(sent.action.name));
+    say(result, notice);
+    result.hidden = notice === "";
   }
 
-  function createActions(job) {
+  function createRetryButton(job) {
     const hasMissedRetry = job.state === "retrying" && job.overdue;
     const isRetryable = job.state === "abandoned" || job.state === "unknown" || hasMissedRetry;
     if (!isAdministrator || !isRetryable) return [];
-    const button = make("button", { type: "button", className: "small", textContent: "Retry", "aria-label": `Retry ${plainName(job.name)}` });
-
-    // The rows can move after the first click of a double-click, so the second one could hit another job's button.
-    button.addEventListener("click", event => {
-      if (event.detail <= 1) retry(job);
-    });
-    return [" ", button];
+    return [" ", createButton("Retry", `Retry ${plainName(job.name)}`, () => send(createRetry(job)))];
   }
 
-  async function retry(job) {
-    const name = plainName(job.name);
-    retried = null;
+  function createRunButton(job) {
+    const isUnfinished = ["requested", "running"].includes(job.lastRequestedRun?.state);
+    if (!isAdministrator || !job.isHosted || isUnfinished) return [];
+    return [createButton("Run now…", `Run now: ${plainName(job.name)}`, () => confirmRun(element, job.name, () => send(createRunRequest(job))))];
+  }
+
+  async function send(action) {
+    let problem = null;
     try {
-      await retryJob(job);
-      retried = job;
-      say(result, `A retry of ${name} was requested. ${retryNote}`);
-    } catch (problem) {
-      const outcome = problem.isOutage ? `It is unknown whether the retry of ${name} was requested.` : `The retry of ${name} was rejected.`;
-      say(result, `${outcome} ${problem.message}`);
+      await action.send();
+    } catch (error) {
+      problem = error;
     }
-    result.hidden = false;
+    sent = { action, problem };
+    showNotice();
     result.focus();
     scan.skipCooldown();
     refresh();
@@ -119,7 +105,9 @@ function summarize(jobs, readAt) {
   if (jobs.length > maxRows) sentences.push(`The first ${number(maxRows)} are shown.`);
   if (readAt === null) sentences.push("The list is incomplete, because the store is still being scanned.");
   sentences.push("Times are in your time zone.");
-  if (overdueCount > 0) sentences.push("An overdue job had a scheduled occurrence that nothing started or retried.");
+  if (overdueCount > 0) {
+    sentences.push("An overdue job has no recorded start or retry for a scheduled occurrence. If Redis has lost data, it might still have run.");
+  }
   if (jobs.some(job => job.state === "retry-requested")) sentences.push("A requested retry hasn't started yet, and needs its scheduler to start it.");
   if (jobs.some(job => job.state === "unknown")) {
     sentences.push("An unknown state means that the occurrence is incomplete, and an older version didn't record its attempt limit.");
@@ -127,15 +115,37 @@ function summarize(jobs, readAt) {
   return sentences.join(" ");
 }
 
-function createCells(job, actions) {
+function createCells(job, retryButton, runButton) {
   return [
     [make("a", { href: lockAddress(job.name) }, make("bdi", {}, ...nameNodes(job.name)))],
-    [...createState(job), ...actions],
+    [...createState(job), ...retryButton],
     createSchedule(job),
     [createTime(job.lastStarted)],
     [number(job.attempts)],
     [createTime(job.lastSuccess)],
     [job.holder === null ? none : make("span", { className: "who" }, ...ownerNodes(job.holder), ...placeNodes(job.holder))],
+    createExtraRun(job.lastRequestedRun, runButton),
+  ];
+}
+
+function createButton(textContent, label, onClick) {
+  const button = make("button", { type: "button", className: "small", textContent, "aria-label": label });
+
+  // The rows can move after the first click of a double-click, so the second one could hit another job's button.
+  button.addEventListener("click", event => {
+    if (event.detail <= 1) onClick();
+  });
+  return button;
+}
+
+function createExtraRun(run, button) {
+  if (run === null) return button.length === 0 ? [none] : button;
+  const times = [["finished", run.finishedAt], ["started", run.startedAt], ["requested", run.requestedAt]];
+  const [label, latest] = times.find(([, value]) => value !== null);
+  return [
+    make("span", { className: `event ${run.state}`, textContent: run.state }),
+    make("span", { className: "line quiet" }, `${label} `, createTime(latest)),
+    ...button,
   ];
 }
 
