@@ -66,14 +66,25 @@ public sealed class BatchJobTests(RedisServerFixture redis) : RecipeTest(redis)
         await BalancesShouldBeAsync(-1, -1);
     }
 
+    [Fact]
+    public async Task Batch_job_charges_nothing_in_an_extra_run_of_the_same_month()
+    {
+        var app = await StartAsync();
+        await RunJobAsync(app);
+
+        await RunJobAsync(app, January.AddDays(14));
+
+        await BalancesShouldBeAsync(-1, -1);
+    }
+
     private static void MapDeposit(WebApplication app) =>
         app.MapPost("/accounts/{id}/deposit", [Locked("account:{id}", WaitMilliseconds = 30_000)] (int id, ShopDb db) => db.CreditAsync(id));
 
-    private static async Task RunJobAsync(WebApplication app)
+    private static async Task RunJobAsync(WebApplication app, DateTimeOffset? occurrence = null)
     {
         await using var scope = app.Services.CreateAsyncScope();
         var job = ActivatorUtilities.CreateInstance<MonthlyFees>(scope.ServiceProvider);
-        await app.Services.GetRequiredService<ILockProvider>().Job("fees").RunOnceAsync(January, job.RunAsync);
+        await app.Services.GetRequiredService<ILockProvider>().Job("fees").RunOnceAsync(occurrence ?? January, job.RunAsync);
     }
 
     private async Task BalancesShouldBeAsync(int first, int second)
@@ -87,7 +98,7 @@ public sealed class BatchJobTests(RedisServerFixture redis) : RecipeTest(redis)
     {
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
-            var month = run.Occurrence.UtcDateTime;
+            var month = new DateTime(run.Occurrence.Year, run.Occurrence.Month, day: 1, 0, 0, 0, DateTimeKind.Utc);
             var ids = await jobDb.Accounts.Where(a => a.LastFee < month).Select(a => a.Id).ToListAsync(cancellationToken);
             List<Exception> failures = [];
             foreach (var id in ids)
