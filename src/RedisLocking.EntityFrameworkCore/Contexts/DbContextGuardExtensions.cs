@@ -1,7 +1,7 @@
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking;

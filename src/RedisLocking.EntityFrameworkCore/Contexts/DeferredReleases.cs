@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore.Update;
 using RedisLocking.Core.Requests.Transactions;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
+using RedisLocking.EntityFrameworkCore.Fence;
 using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tokens;
 

@@ -4,9 +4,9 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Commits;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Fence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;

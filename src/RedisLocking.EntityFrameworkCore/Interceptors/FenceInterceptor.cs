@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore;
-using RedisLocking.EntityFrameworkCore.AutomaticFence;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Fence;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 

@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Requests.Transactions;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.LateSaves;

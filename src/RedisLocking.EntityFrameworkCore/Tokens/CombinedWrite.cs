@@ -10,11 +10,11 @@ internal static class CombinedWrite
 {
     /// <summary>Sends the write, unless <see cref="CombinedCommand.WasSent"/> is false afterward. Returns its implicit transaction.</summary>
     /// <exception cref="LockLostException">The write has failed, and a newer holder has recorded its token.</exception>
-    public static async Task<AutomaticFenceTransaction> TrySendAsync(
+    public static async Task<CheckedTransaction> TrySendAsync(
         FenceChecker checker, CombinedCommand write, LockSet locks, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var transaction = new AutomaticFenceTransaction(write) { IsHidden = true };
+        var transaction = new CheckedTransaction(write) { IsHidden = true };
         transaction.DependOn(locks);
         Exception? failure;
         try

@@ -7,7 +7,7 @@ internal static class CommitCheck
 {
     /// <inheritdoc cref="FenceChecker.EnsureRowStateAsync"/>
     public static async Task<CheckResult> RunAsync(
-        FenceChecker checker, AutomaticFenceTransaction transaction, SqlEffect effect, CancellationToken cancellationToken)
+        FenceChecker checker, CheckedTransaction transaction, SqlEffect effect, CancellationToken cancellationToken)
     {
         var toUpdate = effect.Writes() ? transaction.Locks.FindAll(static held => held.NeedsRowUpdate) : [];
         var toLock = transaction.Locks.Except(toUpdate);
@@ -24,7 +24,7 @@ internal static class CommitCheck
     }
 
     /// <summary>Returns whether the transaction can update the rows. Another open transaction of a lease could wait for its row, or fail.</summary>
-    public static bool TryReserveRows(FenceChecker checker, AutomaticFenceTransaction transaction, LockSet locks)
+    public static bool TryReserveRows(FenceChecker checker, CheckedTransaction transaction, LockSet locks)
     {
         // The gate must be closed before the search, which would otherwise miss a transaction that begins a moment later.
         transaction.UpdateGate.Close(locks);

@@ -133,7 +133,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Lets a newer holder of the locks identify the transaction, from the session's next command on, if the database supports that.</summary>
-    public void Mark(SqlSession session, AutomaticFenceTransaction transaction, LockSet locks)
+    public void Mark(SqlSession session, CheckedTransaction transaction, LockSet locks)
     {
         if (Provider.TerminatesPausedHolders)
             transaction.Pause.Marks.AppendTo(session, Table, locks.Sorted.Entries);

@@ -30,7 +30,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
             held?.Request.WarnOnce(FencingLog.FenceTableStatementFailed, remedy);
     }
 
-    public void BeforeCommand(LockSet locks, AutomaticFenceTransaction? transaction, FenceSteps steps)
+    public void BeforeCommand(LockSet locks, CheckedTransaction? transaction, FenceSteps steps)
     {
         if (steps.HasFlag(FenceSteps.WarnOfSharedLock))
             RunningRequest.Innermost?.WarnOnce(FencingLog.WriteUnderSharedLock, ContextName);
@@ -48,7 +48,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     /// Logs a warning for a second query under a read lock, unless both queries use the same snapshot. Read locks aren't fenced, so a writer that was
     /// paused and lost its lock could commit between the two queries.
     /// </summary>
-    public void BeforeUnfencedRead(AutomaticFenceTransaction? transaction)
+    public void BeforeUnfencedRead(CheckedTransaction? transaction)
     {
         var reader = RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read });
         if (reader is not { Lease: { } lease })
@@ -91,7 +91,7 @@ internal sealed class FenceWarnings(DbContext context, bool anyContextRecordsTok
     private static bool HasAcquiredLockWithoutScope(RunningRequest request) =>
         request is { Transactions: null, Lease: { } lease } && !lease.IsShared() && HeldLock.From(request).Count > 0;
 
-    private static bool HasCommittedInOtherTransaction(HeldLock held, AutomaticFenceTransaction? current) =>
+    private static bool HasCommittedInOtherTransaction(HeldLock held, CheckedTransaction? current) =>
         held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != current;
 
     private static string? FindRemedy(DbException failure, bool neededServerConnection) => failure switch

@@ -9,7 +9,7 @@ internal sealed class HeldLock : ILeaseState
 {
     private readonly LeaseStates _states;
     private readonly DateTimeOffset _createdAt;
-    private readonly List<AutomaticFenceTransaction> _transactions = [];
+    private readonly List<CheckedTransaction> _transactions = [];
     private long _rowUpdatedAtTicks;
 
     private HeldLock(ILockLease lease, LeaseStates states, RunningRequest request)
@@ -89,10 +89,10 @@ internal sealed class HeldLock : ILeaseState
     public bool HasRolledBackAfterRead { get; private set; }
 
     /// <summary>Gets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
-    public AutomaticFenceTransaction? RecordedIn { get; private set; }
+    public CheckedTransaction? RecordedIn { get; private set; }
 
     /// <summary>Gets the most recent transaction that has written under the lease, except with <see cref="HasIndependentCommits"/>.</summary>
-    public AutomaticFenceTransaction? WrittenIn { get; private set; }
+    public CheckedTransaction? WrittenIn { get; private set; }
 
     /// <summary>Gets whether the current async flow uses the lease in <c>RunWithFenceAsync</c>, whose work is expected to commit repeatedly.</summary>
     public bool HasIndependentCommits => RunningRequest.Find(static request => request is RunningLease) is not null && IsUsedByRunningLease();
@@ -140,13 +140,13 @@ internal sealed class HeldLock : ILeaseState
 
     public void OnWrite() => HasWritten = true;
 
-    public void OnWriteChecked(AutomaticFenceTransaction? transaction)
+    public void OnWriteChecked(CheckedTransaction? transaction)
     {
         if (!HasIndependentCommits)
             WrittenIn = transaction;
     }
 
-    public void OnRecorded(AutomaticFenceTransaction? transaction) => RecordedIn = transaction;
+    public void OnRecorded(CheckedTransaction? transaction) => RecordedIn = transaction;
 
     public void OnRowUpdated() => Volatile.Write(ref _rowUpdatedAtTicks, Now.UtcTicks);
 
@@ -165,7 +165,7 @@ internal sealed class HeldLock : ILeaseState
     }
 
     /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
-    public void AddTransaction(AutomaticFenceTransaction transaction)
+    public void AddTransaction(CheckedTransaction transaction)
     {
         lock (_transactions)
         {
@@ -174,10 +174,10 @@ internal sealed class HeldLock : ILeaseState
         }
     }
 
-    public AutomaticFenceTransaction[] GetTransactionsOtherThan(AutomaticFenceTransaction transaction)
+    public CheckedTransaction[] GetTransactionsOtherThan(CheckedTransaction transaction)
     {
         // This runs for each lock before each statement, so it allocates only if there is another transaction.
-        AutomaticFenceTransaction[] others = [];
+        CheckedTransaction[] others = [];
         lock (_transactions)
         {
             foreach (var other in _transactions)
@@ -190,7 +190,7 @@ internal sealed class HeldLock : ILeaseState
         return others;
     }
 
-    public bool HasOpenTransactionOtherThan(AutomaticFenceTransaction transaction) =>
+    public bool HasOpenTransactionOtherThan(CheckedTransaction transaction) =>
         Array.Exists(GetTransactionsOtherThan(transaction), static other => other.IsOpen);
 
     private static RunningRequest FindOwner(ILockLease singleLease, RunningRequest request)

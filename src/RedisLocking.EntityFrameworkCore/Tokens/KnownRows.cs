@@ -7,16 +7,16 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// <remarks>Contexts don't share this cache, because two contexts with the same connection string can use different schemas.</remarks>
 internal sealed class KnownRows(IRelationalConnection connection)
 {
-    private readonly Dictionary<HeldLock, (RowState State, AutomaticFenceTransaction? Transaction)> _rows = [];
+    private readonly Dictionary<HeldLock, (RowState State, CheckedTransaction? Transaction)> _rows = [];
 
     // Identifies the database that the cached states belong to.
     private (string? ContextConnectionString, string DriverConnectionString, string Database) _location;
 
     // The arguments of the last successful call to AreRecorded, so that consecutive commands of a request don't examine each lock.
-    private (LockSet? Locks, AutomaticFenceTransaction? Transaction) _lastRecorded;
+    private (LockSet? Locks, CheckedTransaction? Transaction) _lastRecorded;
 
     /// <summary>Determines whether the tokens of all locks are known to be recorded, and none of them has a successor that must be checked instead.</summary>
-    public bool AreRecorded(LockSet locks, AutomaticFenceTransaction? transaction)
+    public bool AreRecorded(LockSet locks, CheckedTransaction? transaction)
     {
         ClearIfDatabaseChanged();
         if (_lastRecorded == (locks, transaction))
@@ -29,7 +29,7 @@ internal sealed class KnownRows(IRelationalConnection connection)
     }
 
     /// <summary>Gets the state of a row. A state that was reached in a transaction applies only in that transaction, which can be rolled back.</summary>
-    public RowState GetState(HeldLock held, AutomaticFenceTransaction? transaction)
+    public RowState GetState(HeldLock held, CheckedTransaction? transaction)
     {
         ClearIfDatabaseChanged();
         if (!_rows.TryGetValue(held, out var row))
@@ -39,7 +39,7 @@ internal sealed class KnownRows(IRelationalConnection connection)
         return isValid ? row.State : RowState.Unknown;
     }
 
-    public void SetState(LockSet locks, RowState state, AutomaticFenceTransaction? transaction)
+    public void SetState(LockSet locks, RowState state, CheckedTransaction? transaction)
     {
         if (locks.Count == 0)
             return;

@@ -31,7 +31,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
     }
 
     /// <summary>Protects a transaction before it writes. The next holder can wait for the written rows, although the fence rows aren't locked yet.</summary>
-    public async Task BeforeWriteAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
+    public async Task BeforeWriteAsync(CheckedTransaction transaction, CancellationToken cancellationToken)
     {
         if (transaction.Pause.ProtectedLocks == transaction.Locks || transaction.FindSession(connection.DbConnection) is not { } session)
             return;
@@ -42,7 +42,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
     }
 
     /// <summary>Returns how long the transaction can be idle while the application's code runs, or null if it has no limit.</summary>
-    public TimeSpan? FindLimit(AutomaticFenceTransaction transaction)
+    public TimeSpan? FindLimit(CheckedTransaction transaction)
     {
         if (configuredLimit is { } limit)
             return limit == Timeout.InfiniteTimeSpan ? null : limit;
@@ -59,7 +59,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
     /// <summary>Removes the idle limit that a failed save has left on the connection. The connection must still be open.</summary>
     public ValueTask BeforeConnectionClosesAsync() => Interlocked.Exchange(ref _limitOfSave, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private async Task ProtectAsync(FencedTransaction session, AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
+    private async Task ProtectAsync(FencedTransaction session, CheckedTransaction transaction, CancellationToken cancellationToken)
     {
         var added = transaction.Locks.Except(transaction.Pause.ProtectedLocks);
         transaction.Pause.OnProtected(transaction.Locks);
@@ -78,7 +78,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
             ScheduleRemoval(transaction, idleLimit);
     }
 
-    private void ScheduleRemoval(AutomaticFenceTransaction transaction, IAsyncDisposable idleLimit)
+    private void ScheduleRemoval(CheckedTransaction transaction, IAsyncDisposable idleLimit)
     {
         if (transaction.ScheduleIdleLimitRemoval is { } schedule)
             schedule(idleLimit);
@@ -86,7 +86,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
             _limitOfSave = idleLimit;
     }
 
-    private async Task LimitIdleTimeAsync(FencedTransaction session, AutomaticFenceTransaction transaction, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task LimitIdleTimeAsync(FencedTransaction session, CheckedTransaction transaction, TimeSpan limit, CancellationToken cancellationToken)
     {
         var isStricter = transaction.Pause.Limit is null || limit < transaction.Pause.Limit;
         if (limit == Timeout.InfiniteTimeSpan || !isStricter || !rows.Provider.HasIdleLimit)

@@ -38,7 +38,7 @@ internal enum CheckResult
 /// <param name="RequiredState">The state that the rows must reach.</param>
 /// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
 /// <param name="Effect">What the command or commit that follows the check does.</param>
-internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransaction? Transaction, SqlEffect Effect)
+internal sealed record RowCheck(RowState RequiredState, CheckedTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
     /// Gets whether the transaction commits without returning to the handler after this check. Only in that case is the default idle limit as
@@ -67,13 +67,13 @@ internal sealed record RowCheck(RowState RequiredState, AutomaticFenceTransactio
     public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 
     /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>
-    public static RowCheck Record(AutomaticFenceTransaction? transaction, SqlEffect effect, CombinedCommand? nextQuery = null) =>
+    public static RowCheck Record(CheckedTransaction? transaction, SqlEffect effect, CombinedCommand? nextQuery = null) =>
         new(RowState.Recorded, transaction, effect) { NextQuery = nextQuery };
 
     /// <summary>Creates a check that verifies the tokens, and locks their rows until the transaction ends.</summary>
-    public static RowCheck Lock(AutomaticFenceTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
+    public static RowCheck Lock(CheckedTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
 
     /// <summary>Creates a check that directly precedes a commit.</summary>
-    public static RowCheck BeforeCommit(RowState state, AutomaticFenceTransaction transaction, SqlEffect effect) =>
+    public static RowCheck BeforeCommit(RowState state, CheckedTransaction transaction, SqlEffect effect) =>
         new(state, transaction, effect) { IsCommitNext = true };
 }

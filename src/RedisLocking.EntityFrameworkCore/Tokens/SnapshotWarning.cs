@@ -15,7 +15,7 @@ internal enum LockEnlistment
 /// <summary>Determines whether the snapshot of a transaction can miss a commit of the previous lock holder, and logs warning 122.</summary>
 internal sealed class SnapshotWarning(FenceChecker checker)
 {
-    public void Check(AutomaticFenceTransaction? transaction, IEnumerable<HeldLock> locks, LockEnlistment enlistment)
+    public void Check(CheckedTransaction? transaction, IEnumerable<HeldLock> locks, LockEnlistment enlistment)
     {
         if (transaction is null)
             return;

@@ -3,7 +3,7 @@ using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Configuration;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
@@ -24,18 +24,18 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
     private (object Transaction, LockException Exception)? _latest;
 
     /// <summary>Returns the exception that has reported the termination of a transaction, or null if there is none.</summary>
-    /// <param name="transaction">The <see cref="AutomaticFenceTransaction.Identity"/> of the transaction.</param>
+    /// <param name="transaction">The <see cref="CheckedTransaction.Identity"/> of the transaction.</param>
     public LockException? Find(object transaction) => _latest is { } latest && latest.Transaction.Equals(transaction) ? latest.Exception : null;
 
     /// <summary>Returns the exception to throw if a statement has failed because its transaction was terminated, and otherwise null.</summary>
-    public LockException? Detect(AutomaticFenceTransaction? transaction, Exception failure) =>
+    public LockException? Detect(CheckedTransaction? transaction, Exception failure) =>
         CanBeTerminated(transaction) && SqlSession.IsConnectionFailure(failure) ? DetectCore(transaction, failure) : null;
 
     /// <summary>
     /// Sends a statement if the transaction might have been terminated. Call this before the commit, whose own failure would leave the outcome unknown.
     /// </summary>
     /// <exception cref="LockException">The transaction was terminated.</exception>
-    public async Task ProbeAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
+    public async Task ProbeAsync(CheckedTransaction transaction, CancellationToken cancellationToken)
     {
         if (!CanBeTerminated(transaction) || !MayHaveBeenTerminated(transaction))
             return;
@@ -55,29 +55,29 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
         ThrowIfTerminated(transaction, failure: null);
     }
 
-    private void ThrowIfTerminated(AutomaticFenceTransaction transaction, Exception? failure)
+    private void ThrowIfTerminated(CheckedTransaction transaction, Exception? failure)
     {
         var termination = DetectCore(transaction, failure);
         if (termination is not null)
             throw termination;
     }
 
-    private bool CanBeTerminated([NotNullWhen(true)] AutomaticFenceTransaction? transaction) =>
+    private bool CanBeTerminated([NotNullWhen(true)] CheckedTransaction? transaction) =>
         transaction is { Locks.Count: > 0, Rejection: null } && checker.Rows.Provider.HasIdleLimit;
 
-    private bool MayHaveBeenTerminated(AutomaticFenceTransaction transaction)
+    private bool MayHaveBeenTerminated(CheckedTransaction transaction)
     {
         var idleTime = transaction.IdleClock!.IdleTime;
         return HasExceededLimit(transaction) || transaction.Locks.Exists(held => held.IsLost || idleTime >= DefaultIdleLimits.GetPauseThreshold(held.Lease));
     }
 
-    private bool HasExceededLimit(AutomaticFenceTransaction transaction)
+    private bool HasExceededLimit(CheckedTransaction transaction)
     {
         var limit = transaction.Pause.Limit ?? checker.PauseProtection.FindLimit(transaction);
         return transaction.IdleClock!.IdleTime >= limit;
     }
 
-    private LockException? DetectCore(AutomaticFenceTransaction transaction, Exception? failure)
+    private LockException? DetectCore(CheckedTransaction transaction, Exception? failure)
     {
         if (Find(transaction.Identity) is { } reported)
             return reported;

@@ -40,7 +40,7 @@ internal sealed class TransactionControl(IRelationalConnection connection)
     public bool IsImplicitCommit(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
 
     /// <summary>Returns whether the first read of the transaction creates a snapshot that all later reads use.</summary>
-    public bool UsesSnapshots(AutomaticFenceTransaction transaction)
+    public bool UsesSnapshots(CheckedTransaction transaction)
     {
         if (!transaction.IsOpen)
             return false;
@@ -54,7 +54,7 @@ internal sealed class TransactionControl(IRelationalConnection connection)
     /// Returns whether the statement that records a token would create the transaction's snapshot before it locks the fence row. If that statement has to
     /// wait for the previous holder to commit, the snapshot doesn't include that commit. The database reports a conflict only if the commit updated the row.
     /// </summary>
-    public bool CreatesSnapshotBeforeLocking(AutomaticFenceTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
+    public bool CreatesSnapshotBeforeLocking(CheckedTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
 
     /// <summary>Determines whether a transaction is still open. The database is queried only if the driver can't detect the end of a transaction.</summary>
     /// <param name="session">The session of the transaction, or null if the driver knows that the transaction has completed.</param>

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Begins and ends the <see cref="CommandTransaction"/> that makes a token check atomic with a write that would otherwise autocommit.</summary>
 internal sealed class HiddenTransactions(IRelationalConnection connection, FenceChecker checker)
@@ -12,12 +12,12 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     private CommandTransaction? _current;
 
     // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
-    private AutomaticFenceTransaction? _transactionOfSave;
+    private CheckedTransaction? _transactionOfSave;
 
     /// <summary>Gets the hidden transaction of a command that is running or whose results are being read, or null.</summary>
-    public AutomaticFenceTransaction? Current => _current?.Guarded;
+    public CheckedTransaction? Current => _current?.Guarded;
 
-    public void OnCommandFenced(CommandFacts facts, AutomaticFenceTransaction? transaction) =>
+    public void OnCommandFenced(CommandFacts facts, CheckedTransaction? transaction) =>
         _transactionOfSave = facts.Source == CommandSource.SaveChanges && transaction is { IsHidden: true } ? transaction : null;
 
     public void OnSaved() => _transactionOfSave = null;
@@ -76,7 +76,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     }
 
     /// <summary>Wraps a command that would autocommit in a transaction that has locked the fence rows. Returns null if that isn't possible.</summary>
-    public async Task<AutomaticFenceTransaction?> BeginAsync(
+    public async Task<CheckedTransaction?> BeginAsync(
         DbCommand command, CombinedCommand? combined, SqlEffect effect, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
     {
         // Record the tokens before the transaction begins, so that they remain recorded if the command fails.
@@ -117,7 +117,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
     }
 
     private Task<CheckResult> CheckTokensAsync(
-        AutomaticFenceTransaction transaction, SqlEffect effect, FenceSteps steps, bool includesCommit, CancellationToken cancellationToken)
+        CheckedTransaction transaction, SqlEffect effect, FenceSteps steps, bool includesCommit, CancellationToken cancellationToken)
     {
         // CommandRules omits the idle limit only for a query, whose rows are streamed to the application.
         var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);

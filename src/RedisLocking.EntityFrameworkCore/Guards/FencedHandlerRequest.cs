@@ -1,6 +1,6 @@
 using RedisLocking.Core.Requests.Transactions;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Carries the transaction of a <c>[Fenced]</c> handler through the async flow, where <see cref="FencedHandlers"/> finds it.</summary>
 internal sealed class FencedHandlerRequest(GuardedTransaction guarded) : RunningRequest(guarded.Context.GetType().Name)

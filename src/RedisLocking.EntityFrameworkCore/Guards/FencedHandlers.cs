@@ -2,7 +2,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Requests.Transactions;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Finds the <c>[Fenced]</c> handlers of the current async flow, so that commands of other contexts can be related to their transactions.</summary>
 internal static class FencedHandlers

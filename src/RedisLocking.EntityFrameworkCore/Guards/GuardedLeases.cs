@@ -1,6 +1,6 @@
 using RedisLocking.Core.Locks;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
 /// Tracks the leases that are guarded in a transaction, which means that their fencing tokens were checked and accepted in it. A rollback to a savepoint

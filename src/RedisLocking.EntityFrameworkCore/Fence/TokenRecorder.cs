@@ -3,10 +3,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Records the tokens ahead of the first command: before a handler, before a transaction, and when the application opens the connection.</summary>
 internal sealed class TokenRecorder(

@@ -3,10 +3,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Checks the tokens of a transaction that the application or EF Core has begun: before it commits, and whenever it might commit unseen.</summary>
 internal sealed class TransactionFence(IRelationalConnection connection, FenceChecker checker, TransactionTracker transactions, PoolerWait pooler)
@@ -153,7 +153,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         transactions.Latest?.DriverTransaction == transaction ? checker.Terminations.Detect(transactions.Latest, failure) : null;
 
     // The check has skipped the rows of AfterFirstGuard, so it hasn't noted that their tokens are recorded.
-    private void AdoptTokensOfGuard(AutomaticFenceTransaction transaction)
+    private void AdoptTokensOfGuard(CheckedTransaction transaction)
     {
         foreach (var held in transaction.Locks)
         {

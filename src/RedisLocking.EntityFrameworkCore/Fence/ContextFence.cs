@@ -5,7 +5,7 @@ using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tokens;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>
 /// Prevents a context from committing under a lock after a newer holder of that lock has recorded its fencing token. This implements

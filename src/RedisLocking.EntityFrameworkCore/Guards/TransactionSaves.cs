@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.EntityFrameworkCore.Reloading;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Tracks the saves of a transaction, and how a rollback to a savepoint affects them.</summary>
 /// <remarks>

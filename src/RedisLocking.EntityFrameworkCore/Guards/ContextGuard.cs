@@ -7,7 +7,7 @@ using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
 /// Guards the transaction of a context. A guard checks the fencing token of a lease inside the transaction, and then reloads the tracked entities, because

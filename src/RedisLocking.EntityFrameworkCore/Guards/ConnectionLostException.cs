@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
 /// Indicates that the connection of a guarded transaction has closed. It derives from <see cref="DbException"/>, so that callers treat it as an outage.

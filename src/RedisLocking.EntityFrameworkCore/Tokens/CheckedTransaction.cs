@@ -15,7 +15,7 @@ namespace RedisLocking.EntityFrameworkCore.Tokens;
 /// The EF Core transaction, the transaction of a <c>TransactionScope</c>, the <c>DbTransaction</c> of a hidden transaction, or a <see cref="CombinedCommand"/>.
 /// A <c>DbTransaction</c> isn't generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.
 /// </param>
-internal sealed class AutomaticFenceTransaction(object identity)
+internal sealed class CheckedTransaction(object identity)
 {
     private readonly HashSet<HeldLock> _locksAfterSnapshot = [];
     private volatile LockSet _lockedRows = [];
@@ -106,9 +106,9 @@ internal sealed class AutomaticFenceTransaction(object identity)
     };
 
     /// <summary>Creates the state of a transaction. For a <c>TransactionScope</c>, it also subscribes to the outcome, which EF Core doesn't report.</summary>
-    public static AutomaticFenceTransaction Create(object identity)
+    public static CheckedTransaction Create(object identity)
     {
-        var transaction = new AutomaticFenceTransaction(identity);
+        var transaction = new CheckedTransaction(identity);
         if (identity is Transaction scope)
         {
             scope.TransactionCompleted += (_, ended) =>
@@ -183,7 +183,7 @@ internal sealed class AutomaticFenceTransaction(object identity)
     }
 
     /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
-    public bool IsSameAs(AutomaticFenceTransaction other) =>
+    public bool IsSameAs(CheckedTransaction other) =>
         DriverTransaction is null ? identity.Equals(other.Identity) : DriverTransaction == other.DriverTransaction;
 
     public void OnInnerRequestStarted(HeldLock held) => LazyInitializer.EnsureInitialized(ref _innerLocks, static () => []).Enqueue(held);

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using RedisLocking.EntityFrameworkCore.Tokens;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Represents a hidden transaction. It keeps the fence rows locked between their check and the write of a single command.</summary>
 /// <remarks>
@@ -15,7 +15,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     // SQL Server's error "New transaction is not allowed because there are other threads running in the session".
     private const string SqlServerHasOpenReader = "3988";
 
-    public AutomaticFenceTransaction Guarded { get; } = new(local) { IsHidden = true };
+    public CheckedTransaction Guarded { get; } = new(local) { IsHidden = true };
 
     public DbCommand Command => command;
 

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
 /// Represents a transaction that a <c>[Fenced]</c> handler has started, as a savepoint. Its commit takes effect only if the fenced transaction commits.

@@ -5,7 +5,7 @@ using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Keeps the synchronous token check of <c>GetDbTransaction()</c> from waiting for a connection pooler such as PgBouncer.</summary>
 /// <remarks>
@@ -84,7 +84,7 @@ internal sealed class PoolerWait(IRelationalConnection connection, FenceChecker 
     private static ClockReading? ReadRequestClock() =>
         RunningRequest.Innermost is { } request ? new ClockReading(request.Transactions?.Time ?? TimeProvider.System) : null;
 
-    private void OnThreadBlocked(HeldLock held, AutomaticFenceTransaction? transaction, TimeSpan duration, bool wasImmediate)
+    private void OnThreadBlocked(HeldLock held, CheckedTransaction? transaction, TimeSpan duration, bool wasImmediate)
     {
         if (transaction?.SessionId is long sessionId)
         {

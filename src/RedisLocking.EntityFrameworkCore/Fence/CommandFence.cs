@@ -3,12 +3,12 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.ExplicitFence;
+using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Records or checks the fencing tokens before a single command, by performing the steps that <see cref="CommandRules"/> selects for it.</summary>
 internal sealed class CommandFence(
@@ -95,7 +95,7 @@ internal sealed class CommandFence(
         DbCommand command, CommandFacts facts, FenceSteps steps, LockSet locks, CancellationToken cancellationToken)
     {
         var effect = facts.Effect;
-        AutomaticFenceTransaction? transaction = null;
+        CheckedTransaction? transaction = null;
         if (steps.HasFlag(FenceSteps.DependOnLocks))
             transaction = hidden.Current ?? transactions.Latest;
         if (transaction is not null)
@@ -147,7 +147,7 @@ internal sealed class CommandFence(
             _watch = checker.Rows.WatchForPausedHolder(locks);
     }
 
-    private void WarnBeforeCommand(FenceSteps steps, LockSet locks, AutomaticFenceTransaction? transaction)
+    private void WarnBeforeCommand(FenceSteps steps, LockSet locks, CheckedTransaction? transaction)
     {
         if (steps.HasFlag(FenceSteps.TrackRead))
             checker.Warnings.BeforeUnfencedRead(transactions.Latest);
@@ -155,8 +155,8 @@ internal sealed class CommandFence(
     }
 
     /// <summary>Performs the steps that access the database. Returns the transaction that the command runs in, which can be a new hidden one.</summary>
-    private async ValueTask<AutomaticFenceTransaction?> PerformTokenStepsAsync(
-        DbCommand command, CombinedCommand? combined, SqlEffect effect, FenceSteps steps, LockSet locks, AutomaticFenceTransaction? transaction,
+    private async ValueTask<CheckedTransaction?> PerformTokenStepsAsync(
+        DbCommand command, CombinedCommand? combined, SqlEffect effect, FenceSteps steps, LockSet locks, CheckedTransaction? transaction,
         CancellationToken cancellationToken)
     {
         if (steps.HasFlag(FenceSteps.RecheckToken))
@@ -186,7 +186,7 @@ internal sealed class CommandFence(
         openTracker.OnCommandStarting(source);
     }
 
-    private void TrackWrite(AutomaticFenceTransaction? transaction, SqlEffect effect, LockSet locks)
+    private void TrackWrite(CheckedTransaction? transaction, SqlEffect effect, LockSet locks)
     {
         transaction?.OnWrite(effect);
         foreach (var held in locks)
@@ -194,7 +194,7 @@ internal sealed class CommandFence(
         checker.Warnings.OnWriteChecked(locks);
     }
 
-    private void TrackEffect(CommandFacts facts, LockSet locks, AutomaticFenceTransaction? transaction)
+    private void TrackEffect(CommandFacts facts, LockSet locks, CheckedTransaction? transaction)
     {
         var effect = facts.Effect;
         var mayRead = effect is not (SqlEffect.Setting or SqlEffect.PartialRollback or SqlEffect.Write);
@@ -217,7 +217,7 @@ internal sealed class CommandFence(
     };
 
     // After a deadlock or an implicit commit, MySQL autocommits each later write, which bypasses the check before the commit. A new transaction prevents that.
-    private async Task RestartTransactionIfEndedAsync(AutomaticFenceTransaction transaction, CancellationToken cancellationToken)
+    private async Task RestartTransactionIfEndedAsync(CheckedTransaction transaction, CancellationToken cancellationToken)
     {
         var session = transaction.FindSession(connection.DbConnection)!;
         var isFenced = transaction is { DriverTransaction: not null, Locks.Count: > 0, Rejection: null };

@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
 /// Indicates that the database server closed the connection during a commit, with an error that the driver doesn't classify as transient. For example, this

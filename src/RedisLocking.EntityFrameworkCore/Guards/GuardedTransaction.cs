@@ -9,7 +9,7 @@ using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Monitors a guarded transaction, and prevents its context from sending commands outside of it.</summary>
 /// <remarks>

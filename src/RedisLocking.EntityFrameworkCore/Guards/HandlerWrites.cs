@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.Sql;
 
-namespace RedisLocking.EntityFrameworkCore.ExplicitFence;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
 internal sealed class HandlerWrites(GuardedTransaction guarded)

@@ -3,26 +3,26 @@ using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
-namespace RedisLocking.EntityFrameworkCore.AutomaticFence;
+namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Owns the state of the context's current transaction or <c>TransactionScope</c>, and replaces it when the context begins another one.</summary>
 internal sealed class TransactionTracker(IRelationalConnection connection, FenceChecker checker)
 {
     /// <summary>Gets the last result of <see cref="GetCurrent"/>. This doesn't access the context, so parallel requests can read it.</summary>
-    public AutomaticFenceTransaction? Latest { get; private set; }
+    public CheckedTransaction? Latest { get; private set; }
 
     /// <summary>Returns the state of the current transaction, or null if there is none. This ends the state of the previous transaction.</summary>
-    public AutomaticFenceTransaction? GetCurrent()
+    public CheckedTransaction? GetCurrent()
     {
         var identity = (object?)connection.CurrentTransaction ?? FindEnlistedScope();
         if (Latest is not null && !Latest.Identity.Equals(identity))
             Reset();
         if (identity is not null)
-            Latest ??= AutomaticFenceTransaction.Create(identity);
+            Latest ??= CheckedTransaction.Create(identity);
         return Latest;
     }
 
-    public TransactionKind GetKind(AutomaticFenceTransaction? transaction, bool isExposed)
+    public TransactionKind GetKind(CheckedTransaction? transaction, bool isExposed)
     {
         if (transaction?.FindSession(connection.DbConnection) is null)
             return TransactionKind.None;
@@ -32,7 +32,7 @@ internal sealed class TransactionTracker(IRelationalConnection connection, Fence
     }
 
     /// <summary>Makes the commit depend on the locks, and logs a warning if the transaction has created its snapshot before one of them.</summary>
-    public void DependOn(AutomaticFenceTransaction transaction, LockSet locks)
+    public void DependOn(CheckedTransaction transaction, LockSet locks)
     {
         checker.SnapshotWarning.Check(transaction, locks.Except(transaction.Locks), LockEnlistment.Added);
         transaction.DependOn(locks);
