@@ -1,7 +1,6 @@
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking;
@@ -11,13 +10,13 @@ public static class DbContextGuardExtensions
 {
     /// <summary>
     /// Checks the fencing token of the lease in the context's transaction or <see cref="TransactionScope"/>, and reloads the tracked entities. Call this
-    /// method before the queries that determine what is written. The model must include the tables of <c>AddLockingTables</c>.
+    /// method before the queries that determine what is written. The context must have <c>AddFence</c> or <c>UseFencing</c>.
     /// </summary>
     /// <param name="context">The context. If its transaction is already guarded, this call first saves the pending changes.</param>
     /// <param name="lease">The lease that protects the writes.</param>
     /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a newer lock holder has recorded its fencing token.</exception>
-    /// <exception cref="InvalidOperationException">There is no transaction, the context has unsaved changes, or the fence table is missing.</exception>
+    /// <exception cref="InvalidOperationException">The context has no fence, no transaction or no fence table, or it has unsaved changes.</exception>
     /// <exception cref="System.Data.Common.DbException">
     /// The database reported an error, such as a serialization failure (40001). Retry the transaction.
     /// </exception>
@@ -40,7 +39,9 @@ public static class DbContextGuardExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(lease);
         _ = LockingTables.Get(context); // Throws if the model lacks the tables.
-        var state = ContextState.GetOrCreate(context);
+        var state = ContextState.From(context) ?? throw new InvalidOperationException(
+            $"{context.GetType().Name} cannot guard a transaction with lock '{lease.Name}', because it has no fence. "
+            + "Call UseFencing() where you build its options, or call AddFence and get the context from dependency injection.");
         var hasTransaction = state.Guarded is not null || context.Database.CurrentTransaction is not null || Transaction.Current is not null;
         if (!hasTransaction)
         {
@@ -50,7 +51,6 @@ public static class DbContextGuardExtensions
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        var guarded = state.GetOrCreateGuarded();
-        return ContextGuard.RunAsync(guarded, lease, cancellationToken);
+        return ContextGuard.RunAsync(state, lease, cancellationToken);
     }
 }

@@ -1,10 +1,11 @@
+using System.Reflection;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
-/// <summary>Describes how a context type with <c>GuardOwnTransactions</c> is registered. Create it only after all services are registered.</summary>
+/// <summary>Describes how a context type with <c>AddFence</c> is registered. Create it only after all services are registered.</summary>
 internal sealed class GuardedContextType
 {
     public GuardedContextType(Type contextType, Type optionsType, IServiceCollection services)
@@ -14,8 +15,17 @@ internal sealed class GuardedContextType
             return;
 
         IsScoped = true;
-        HasScopedOptions = services.FindDescriptor(optionsType)?.Lifetime == ServiceLifetime.Scoped;
-        IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, optionsType);
+
+        // A context that calls UseFencing in OnConfiguring might not take the registered options.
+        var parameters = registration.ImplementationType?.GetConstructors().SelectMany(constructor => constructor.GetParameters()).ToList();
+        var takesOptions = parameters?.Exists(IsOptions) ?? true;
+        HasScopedOptions = takesOptions && services.FindDescriptor(optionsType)?.Lifetime == ServiceLifetime.Scoped;
+
+        // An application's factory can use any scoped service. Accept only the factory that EF Core itself registers for a pooled context.
+        var dependsOnlyOnOptions = parameters?.TrueForAll(IsOptions) ?? registration.HasEFCoreFactory();
+        IsIndependentOfScope = !HasScopedOptions && dependsOnlyOnOptions;
+
+        bool IsOptions(ParameterInfo parameter) => parameter.ParameterType.IsAssignableFrom(optionsType);
     }
 
     /// <summary>Initializes the description of a context that already exists, so that resolving it has no effect.</summary>
@@ -41,16 +51,4 @@ internal sealed class GuardedContextType
     /// time. This is true for a pooled context.
     /// </summary>
     public bool IsIndependentOfScope { get; }
-
-    private static bool DependsOnlyOnOptions(ServiceDescriptor registration, Type optionsType)
-    {
-        if (registration.ImplementationType is { } implementationType)
-        {
-            var parameters = implementationType.GetConstructors().SelectMany(constructor => constructor.GetParameters());
-            return parameters.All(parameter => parameter.ParameterType.IsAssignableFrom(optionsType));
-        }
-
-        // An application's factory can use any scoped service. Accept only the factory that EF Core itself registers for a pooled context.
-        return registration.HasEFCoreFactory();
-    }
 }

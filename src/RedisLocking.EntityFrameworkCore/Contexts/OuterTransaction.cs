@@ -5,7 +5,6 @@ using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commits;
-using RedisLocking.EntityFrameworkCore.Fence;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
 
@@ -53,19 +52,17 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         get
         {
             OnExposed();
-            if (state.Fenced is { } fenced && IsOpen)
-                fenced.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
+            if (IsOpen)
+                state.BeforeExposingTransactionAsync(isSynchronous: true).GetAwaiter().GetResult();
             return base.Instance;
         }
     }
 
     protected override GuardedTransaction? Guarded => state.Guarded is { } guarded && guarded.Represents(Inner) ? guarded : null;
 
-    private ContextFence? Fence => state.Fenced?.Fence;
+    private LockException? Termination => state.Checker.Terminations.Find(Inner);
 
-    private LockException? Termination => Fence?.Checker.Terminations.Find(Inner);
-
-    private bool IsRolledBackByFence => Fence?.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
+    private bool IsRolledBackByFence => state.TransactionTracker.Latest?.Rejection is not null || Termination is not null;
 
     public void OnExposed() => IsExposed = true;
 
@@ -175,7 +172,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     // Disposing an open transaction rolls it back, but EF Core doesn't report that failure to the interceptors.
     private void ThrowIfTerminated(DbException failure)
     {
-        if (Fence?.Transactions.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
+        if (state.Transactions.DetectTermination(Inner.GetDbTransaction(), failure) is { } termination)
             throw termination;
     }
 

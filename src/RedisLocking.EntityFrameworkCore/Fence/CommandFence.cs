@@ -3,7 +3,6 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.LateSaves;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tokens;
@@ -19,7 +18,7 @@ internal sealed class CommandFence(
     private PausedHolderWatch? _watch;
 
     /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
-    private bool IsIdle => RunningRequest.Innermost is null && hidden.Current is null && !entities.HasUnsaved && transactions.GetCurrent() is null;
+    private bool IsIdle => RunningRequest.Innermost is null && transactions.Hidden is null && !entities.HasUnsaved && transactions.GetCurrent() is null;
 
     /// <summary>Provides an allocation-free fast path. Returns true if the command needs no fencing, and false if the caller must process it.</summary>
     public bool TrySkip(CommandSource source)
@@ -30,7 +29,7 @@ internal sealed class CommandFence(
         OnCommand(locks: [], source);
 
         // The command isn't classified, so it might be raw SQL that selects another schema.
-        checker.Schema.OnMayHaveChanged();
+        checker.KnownRows.OnSchemaMayHaveChanged();
         return true;
     }
 
@@ -40,7 +39,7 @@ internal sealed class CommandFence(
     /// command joins it. The connection must be open.
     /// </summary>
     /// <param name="command">The command that is about to run.</param>
-    /// <param name="facts">The facts that were known when EF Core created the command.</param>
+    /// <param name="facts">The facts about the command itself.</param>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c> of the current transaction.</param>
     /// <param name="isAsync">Whether EF Core executes the command asynchronously.</param>
     public async ValueTask<(CommandFacts Facts, LockSet Locks)> PrepareAsync(DbCommand command, CommandFacts facts, bool isExposed, bool isAsync)
@@ -54,10 +53,10 @@ internal sealed class CommandFence(
             locks = locks.Union([.. entities.GetLocksOfUnsavedChanges(checker.Warnings)]);
 
         await hidden.CommitIfReaderClosedAsync().ConfigureAwait(false);
-        if (hidden.Current is not null)
+        if (transactions.Hidden is { } open)
         {
             // The results of a previous command are still being read, so this command must use that command's transaction.
-            transaction = hidden.Current;
+            transaction = open.State;
             command.Transaction = transaction.DriverTransaction;
         }
 
@@ -80,7 +79,6 @@ internal sealed class CommandFence(
         facts = facts with
         {
             Transaction = transactions.GetKind(transaction, isExposed),
-            IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(connection.Context),
             Effect = GetEffect(command, facts),
             CanCombine = isAsync && isOpenedForCommand && checker.CanCombine(locks),
         };
@@ -88,7 +86,6 @@ internal sealed class CommandFence(
     }
 
     /// <summary>Records or checks the fencing tokens before a command, as <paramref name="steps"/> specifies.</summary>
-    /// <remarks>The steps for <c>[Fenced]</c> and <c>GuardAsync</c> are ignored here, because the fencing interceptor has already performed them.</remarks>
     /// <returns>The copy of the command if that has already been sent, and otherwise null.</returns>
     /// <exception cref="LockLostException">A newer holder has recorded its token, so the command must not run.</exception>
     public async ValueTask<CombinedCommand?> BeforeCommandAsync(
@@ -97,7 +94,7 @@ internal sealed class CommandFence(
         var effect = facts.Effect;
         CheckedTransaction? transaction = null;
         if (steps.HasFlag(FenceSteps.DependOnLocks))
-            transaction = hidden.Current ?? transactions.Latest;
+            transaction = transactions.Hidden?.State ?? transactions.Latest;
         if (transaction is not null)
         {
             transactions.DependOn(transaction, locks);
@@ -114,7 +111,7 @@ internal sealed class CommandFence(
         if (steps.HasFlag(FenceSteps.ForgetRowLocks))
             transaction!.ForgetRowLocks();
         if (steps.HasFlag(FenceSteps.ClearKnownRows))
-            checker.Schema.OnMayHaveChanged();
+            checker.KnownRows.OnSchemaMayHaveChanged();
         if (combined is { WasSent: true })
             return combined;
 
@@ -137,7 +134,7 @@ internal sealed class CommandFence(
 
     /// <summary>Returns the exception that replaces the failure of a command if the fence or a termination has caused it, and otherwise null.</summary>
     public LockException? ExplainFailure(DbCommand command, Exception failure) =>
-        hidden.FindRejection(command, failure) ?? checker.Terminations.Detect(hidden.Current ?? transactions.Latest, failure);
+        hidden.FindRejection(command, failure) ?? checker.Terminations.Detect(transactions.Hidden?.State ?? transactions.Latest, failure);
 
     private void WatchCommand(SqlEffect effect, LockSet locks)
     {
@@ -203,8 +200,7 @@ internal sealed class CommandFence(
         if (effect.Writes())
             locks.ForEach(static held => held.OnWrite());
 
-        hidden.OnCommandFenced(facts, transaction);
-        transactions.OnLockedCommand(facts);
+        transactions.OnCommandFenced(facts, transaction);
     }
 
     private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch

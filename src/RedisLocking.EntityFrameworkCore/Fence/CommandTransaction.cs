@@ -15,7 +15,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     // SQL Server's error "New transaction is not allowed because there are other threads running in the session".
     private const string SqlServerHasOpenReader = "3988";
 
-    public CheckedTransaction Guarded { get; } = new(local) { IsHidden = true };
+    public CheckedTransaction State { get; } = new(local) { IsHidden = true };
 
     public DbCommand Command => command;
 
@@ -59,14 +59,14 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     public void AppendCommit()
     {
         command.CommandText += "\n;COMMIT";
-        Guarded.OnSendingCommit();
+        State.OnSendingCommit();
     }
 
     /// <summary>Discards the transaction, so that the command runs without it.</summary>
     public Task DiscardAsync()
     {
         command.Transaction = null;
-        Guarded.End();
+        State.End();
         return DisposeAsync();
     }
 
@@ -76,15 +76,15 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     /// </param>
     public async Task EndAsync(bool hasFailed)
     {
-        Guarded.End();
+        State.End();
         try
         {
             // Npgsql reports a completed transaction only with an exception, so it isn't asked after an appended commit.
-            var canCommit = Guarded is { Rejection: null, IsCommitSent: false } && LocalTransaction.Find(local) is not null;
+            var canCommit = State is { Rejection: null, IsCommitSent: false } && LocalTransaction.Find(local) is not null;
             if (canCommit)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
             if (!hasFailed)
-                Guarded.OnCommitted();
+                State.OnCommitted();
         }
         catch (Exception failure) when (hasFailed && SqlSession.IsConnectionFailure(failure))
         {
@@ -98,7 +98,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     private async Task DisposeAsync()
     {
-        Guarded.UpdateGate.Open();
+        State.UpdateGate.Open();
         try
         {
             await local.DisposeAsync().ConfigureAwait(false);
@@ -109,6 +109,6 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
             // The rollback has failed. The server rolls back when the connection closes.
         }
 
-        await Guarded.RemoveIdleLimitAsync().ConfigureAwait(false);
+        await State.RemoveIdleLimitAsync().ConfigureAwait(false);
     }
 }

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tokens;
@@ -7,60 +6,30 @@ using RedisLocking.EntityFrameworkCore.Tokens;
 namespace RedisLocking.EntityFrameworkCore.Fence;
 
 /// <summary>Begins and ends the <see cref="CommandTransaction"/> that makes a token check atomic with a write that would otherwise autocommit.</summary>
-internal sealed class HiddenTransactions(IRelationalConnection connection, FenceChecker checker)
+internal sealed class HiddenTransactions(IRelationalConnection connection, FenceChecker checker, TransactionTracker transactions)
 {
-    private CommandTransaction? _current;
-
-    // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
-    private CheckedTransaction? _transactionOfSave;
-
-    /// <summary>Gets the hidden transaction of a command that is running or whose results are being read, or null.</summary>
-    public CheckedTransaction? Current => _current?.Guarded;
-
-    public void OnCommandFenced(CommandFacts facts, CheckedTransaction? transaction) =>
-        _transactionOfSave = facts.Source == CommandSource.SaveChanges && transaction is { IsHidden: true } ? transaction : null;
-
-    public void OnSaved() => _transactionOfSave = null;
-
-    /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>
-    public void OnSaveFailed() => _transactionOfSave?.OnSaveFailed();
-
-    public void Reset()
-    {
-        _current = null;
-        _transactionOfSave = null;
-    }
-
-    public void OnReaderOpened(DbCommand command, DbDataReader reader)
-    {
-        if (_current?.Command == command)
-            _current.OnReaderOpened(reader);
-    }
-
-    public bool IsOpenFor(DbCommand command) => _current?.Command == command;
-
     /// <summary>Returns the exception to throw if a command has failed because it wrote in a transaction that the fence has made read-only.</summary>
     public LockLostException? FindRejection(DbCommand command, Exception failure)
     {
         var isReadOnlyError = failure is DbException { SqlState: TransactionControl.ReadOnlyTransaction };
-        return isReadOnlyError && IsOpenFor(command) ? _current!.WriteRejection : null;
+        return isReadOnlyError ? transactions.FindHidden(command)?.WriteRejection : null;
     }
 
     /// <summary>Commits the hidden transaction of the previous command if its reader is already closed.</summary>
     /// <remarks>With a retrying strategy, EF Core buffers all rows, but reports the end of the reader only after the application has used them.</remarks>
     public Task CommitIfReaderClosedAsync() =>
-        _current?.Reader is { IsClosed: true } ? EndAsync(hasFailed: false) : Task.CompletedTask;
+        transactions.Hidden?.Reader is { IsClosed: true } ? EndAsync(hasFailed: false) : Task.CompletedTask;
 
     /// <inheritdoc cref="CommandTransaction.EndAsync"/>
     public async Task EndAsync(bool hasFailed)
     {
-        var hidden = Interlocked.Exchange(ref _current, null);
+        var hidden = transactions.TakeHidden();
         if (hidden is null)
             return;
 
         try
         {
-            var session = hidden.Guarded.FindSession(connection.DbConnection);
+            var session = hidden.State.FindSession(connection.DbConnection);
             if (hidden.MayBeEndedByCommand && !hasFailed)
             {
                 // If the raw SQL has committed or rolled back the transaction, its later statements ran without the locks on the fence rows.
@@ -102,8 +71,8 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
         // Don't append the commit if the application has a command interceptor, which might append more SQL after it.
         var includesCommit = checker.Rows.Provider.CommitsInCommand && !checker.Interceptors.ForCommands;
 
-        hidden.Guarded.DependOn(locks);
-        var check = CheckTokensAsync(hidden.Guarded, effect, steps, includesCommit, cancellationToken);
+        hidden.State.DependOn(locks);
+        var check = CheckTokensAsync(hidden.State, effect, steps, includesCommit, cancellationToken);
         var usesTransaction = await KeepOrDiscardAsync(hidden, check, cancellationToken).ConfigureAwait(false);
         if (!usesTransaction)
             return null;
@@ -112,8 +81,8 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
             hidden.AppendCommit();
         else if (steps.HasFlag(FenceSteps.WatchForCommit))
             hidden.OnCommandMayEndIt();
-        _current = hidden;
-        return hidden.Guarded;
+        transactions.OnHiddenStarted(hidden);
+        return hidden.State;
     }
 
     private Task<CheckResult> CheckTokensAsync(
@@ -142,9 +111,9 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
             if (result == CheckResult.Superseded)
             {
                 // A raw query can call a function that writes. In a read-only transaction, the database rejects that.
-                var session = hidden.Guarded.FindSession(connection.DbConnection)!;
+                var session = hidden.State.FindSession(connection.DbConnection)!;
                 await checker.TransactionControl.MakeReadOnlyAsync(session, cancellationToken).ConfigureAwait(false);
-                var superseded = hidden.Guarded.Locks.First(held => !hidden.Guarded.HasLockedRow(held));
+                var superseded = hidden.State.Locks.First(held => !hidden.State.HasLockedRow(held));
                 hidden.OnMadeReadOnly(checker.Rows.CreateRejection(superseded));
             }
 

@@ -3,7 +3,6 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.Fence;
@@ -76,7 +75,7 @@ internal sealed class TokenRecorder(
         if (ApplicationTransactions.Ambient is null)
             await RecordAfterOpenAsync(cancellationToken).ConfigureAwait(false);
 
-        checker.Schema.OnConnectionExposed(HeldLock.FromCurrentFlow());
+        checker.KnownRows.OnConnectionExposed(HeldLock.FromCurrentFlow());
     }
 
     private Task RecordAfterOpenAsync(CancellationToken cancellationToken)
@@ -100,14 +99,8 @@ internal sealed class TokenRecorder(
 
     /// <summary>
     /// Returns the current locks whose tokens aren't known to be committed in the schema that this context uses. After <see cref="KnownRows"/> is cleared,
-    /// that includes tokens that were already recorded. The list is empty in a <c>[Fenced]</c> handler, which records the tokens itself.
+    /// that includes tokens that were already recorded.
     /// </summary>
-    private LockSet GetUnrecordedLocks()
-    {
-        var locks = HeldLock.FromCurrentFlow();
-        if (locks.Count == 0 || FencedHandlers.IsRunningInDatabaseOf(connection.Context))
-            return [];
-
-        return locks.FindAll(held => checker.KnownRows.GetState(held, transaction: null) == RowState.Unknown);
-    }
+    private LockSet GetUnrecordedLocks() =>
+        HeldLock.FromCurrentFlow().FindAll(held => checker.KnownRows.GetState(held, transaction: null) == RowState.Unknown);
 }

@@ -1,14 +1,13 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tokens;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Fence;
 
-/// <summary>Checks the tokens of a transaction that the application or EF Core has begun: before it commits, and whenever it might commit unseen.</summary>
+/// <summary>Checks the tokens of a transaction that isn't hidden: for a guard, before it commits, and whenever it might commit unseen.</summary>
 internal sealed class TransactionFence(IRelationalConnection connection, FenceChecker checker, TransactionTracker transactions, PoolerWait pooler)
 {
     /// <summary>Marks the locks of a new request as still needed after it completes, and adds them to the open transaction, if there is one.</summary>
@@ -19,48 +18,54 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
             held.OnNeededAfterRequest();
             transactions.Latest?.OnInnerRequestStarted(held);
 
-            // A lease that is reused from a previous request might have been acquired before the snapshot was created.
-            var isNewLease = held.Request == request;
+            // A lease that is reused from a previous request, or that has already been guarded, might precede the snapshot.
+            var isNewLease = held.Request == request && transactions.Latest?.HasLockedRow(held) is not true;
             if (isNewLease)
                 checker.SnapshotWarning.Check(transactions.Latest, [held], LockEnlistment.Added);
         }
     }
 
-    /// <summary>
-    /// Records the tokens of the enclosing locks before a <c>[Fenced]</c> handler runs in the current transaction. If the commit might bypass EF Core, their
-    /// rows are also locked. The connection must be open.
-    /// </summary>
-    /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
-    public Task BeforeJoinedHandlerAsync(LockSet locks, bool isExposed, CancellationToken cancellationToken)
+    /// <summary>Checks the tokens of a lease, and locks their rows until the current transaction ends. The connection must be open.</summary>
+    /// <remarks>After any failure, the transaction can commit nothing, even without EF Core.</remarks>
+    /// <exception cref="LockLostException">The lease is lost, or a newer holder has recorded its token.</exception>
+    public async Task GuardAsync(ILockLease lease, CancellationToken cancellationToken)
+    {
+        FencedTransaction session = connection.CurrentTransaction is { } current
+            ? SqlFence.RequireOpen(current.GetDbTransaction(), lease.Name)
+            : ScopeTransaction.Join(connection.DbConnection, lease.Name);
+        var transaction = transactions.GetCurrent()!;
+        var locks = HeldLock.ForGuard(lease);
+        transactions.DependOn(transaction, locks);
+        try
+        {
+            lease.ThrowIfLost();
+
+            // Updating the rows now spares the commit its check. It would deadlock with a row lock that another transaction of the request has.
+            var state = locks.Exists(checker.Rows.IsLockedAutomaticallyByOther) ? RowState.Locked : RowState.Updated;
+            locks.ForEach(static held => held.OnNeededAfterRequest());
+            var check = new RowCheck(state, transaction, SqlEffect.Write) { IsGuard = true };
+            await checker.EnsureRowStateAsync(locks, check, cancellationToken).ConfigureAwait(false);
+            locks.ForEach(static held => held.OnWrite());
+        }
+        catch when (transaction.Rejection is null)
+        {
+            await checker.TransactionControl.AbortAsync(transaction, session).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Fences the current transaction with the locks of the async flow, as a write would. The connection must be open.</summary>
+    /// <inheritdoc cref="BeforeCommitAsync"/>
+    public Task PrepareForWritesAsync(bool isExposed, CancellationToken cancellationToken)
     {
         if (transactions.GetCurrent() is not { } transaction)
             return Task.CompletedTask;
 
+        var locks = HeldLock.FromCurrentFlow();
         transactions.DependOn(transaction, locks);
         var isCheckedAtCommit = transactions.GetKind(transaction, isExposed) == TransactionKind.OfContext;
         var check = isCheckedAtCommit ? RowCheck.Record(transaction, SqlEffect.Write) : RowCheck.Lock(transaction, SqlEffect.Write);
         return checker.EnsureRowStateAsync(locks.FindAll(held => !transaction.HasLockedRow(held)), check, cancellationToken);
-    }
-
-    /// <summary>
-    /// Called before a <c>[Fenced]</c> handler checks its fencing token in an application-managed transaction. Logs a warning if that check will create
-    /// the transaction's snapshot before it locks the fence row, because the snapshot can then miss a commit of the previous lock holder.
-    /// </summary>
-    public void BeforeGuardInJoinedTransaction()
-    {
-        var unrecorded = HeldLock.FromCurrentFlow().Where(held => !held.WasRecorded);
-        checker.SnapshotWarning.Check(transactions.GetCurrent(), unrecorded, LockEnlistment.TokenRecorded);
-    }
-
-    /// <summary>Reports the first guard of a new transaction. No savepoint can undo it, so the commit doesn't check those rows again.</summary>
-    public void AfterFirstGuard(ILockLease lease)
-    {
-        // The guard doesn't write a row that another transaction of the lease has locked, and only the commit's check links the previous leases.
-        var guarded = lease.Flatten().ToHashSet();
-        var written = HeldLock.FromCurrentFlow()
-            .FindAll(held => guarded.Contains(held.Lease) && held.PreviousLeases.Count == 0)
-            .FindAll(held => checker.Rows.GetLeaseState(held).WasLastWrittenBy(connection.DbConnection));
-        checker.KnownRows.SetState(written, RowState.Updated, transactions.GetCurrent());
     }
 
     /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
@@ -80,7 +85,6 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         if (isExposed)
             checker.KnownRows.Clear();
         await CommitCheck.RunAsync(checker, transaction, transaction.Effect, cancellationToken).ConfigureAwait(false);
-        AdoptTokensOfGuard(transaction);
         if (transaction.Effect.Writes())
             checker.Warnings.OnWriteChecked(transaction.Locks);
         transaction.OnSendingCommit();
@@ -99,7 +103,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
             return;
 
         transaction.DependOnRecordedInnerLocks();
-        if (transaction.Locks.Count == 0 || FencedHandlers.IsRunningInDatabaseOf(connection.Context))
+        if (transaction.Locks.Count == 0)
             return;
 
         transaction.OnWrite(SqlEffect.RawWrite);
@@ -111,7 +115,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
             await pooler.CheckSynchronouslyAsync(unlocked, check, delay).ConfigureAwait(false);
         else
             await checker.EnsureRowStateAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
-        checker.Schema.OnConnectionExposed(transaction.Locks);
+        checker.KnownRows.OnConnectionExposed(transaction.Locks);
 
         // The fence won't see the application's writes, so assume that it makes some.
         transaction.Locks.ForEach(static held => held.OnWrite());
@@ -151,17 +155,4 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     /// <summary>Returns the exception to throw if an operation on a transaction has failed because the database terminated it, and otherwise null.</summary>
     public LockException? DetectTermination(DbTransaction transaction, Exception failure) =>
         transactions.Latest?.DriverTransaction == transaction ? checker.Terminations.Detect(transactions.Latest, failure) : null;
-
-    // The check has skipped the rows of AfterFirstGuard, so it hasn't noted that their tokens are recorded.
-    private void AdoptTokensOfGuard(CheckedTransaction transaction)
-    {
-        foreach (var held in transaction.Locks)
-        {
-            if (checker.KnownRows.GetState(held, transaction) != RowState.Updated || checker.Rows.GetLeaseState(held) is not { IsRecorded: false } state)
-                continue;
-
-            held.OnRecorded(transaction);
-            state.OnRecorded();
-        }
-    }
 }

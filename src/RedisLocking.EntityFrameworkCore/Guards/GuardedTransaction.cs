@@ -61,22 +61,8 @@ internal sealed class GuardedTransaction
     /// <summary>Gets the transaction of the <c>TransactionScope</c>, or null if the transaction is <see cref="DriverTransaction"/>.</summary>
     public Transaction? Scope { get; }
 
-    /// <summary>Gets or sets the configured idle limit, or null for the default.</summary>
-    public TimeSpan? IdleLimit { get; set; }
-
-    /// <summary>Gets whether a newer holder may terminate the transaction, through its <see cref="HolderMarks"/>.</summary>
-    public bool NeedsMarks => IdleLimit is null && Tables.Provider.TerminatesPausedHolders;
-
-    public HolderMarks Marks => field ??= new HolderMarks();
-
-    /// <summary>
-    /// Gets a callback that schedules the removal of the idle limit from the connection after the transaction ends. It's null if the end of the
-    /// transaction can't be observed.
-    /// </summary>
-    public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; init; }
-
-    /// <summary>Gets the leases whose guards have succeeded in the transaction.</summary>
-    public GuardedLeases Leases { get; } = new();
+    /// <summary>Gets the lease of the first guard that has succeeded in the transaction, or null if there is none.</summary>
+    public ILockLease? FirstLease { get; private set; }
 
     /// <summary>Gets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end it.</summary>
     public bool HasHandler { get; private set; }
@@ -103,6 +89,11 @@ internal sealed class GuardedTransaction
     // EF Core clears its current transaction both when the connection is lost and when the owner completes the transaction. After a lost connection,
     // this object therefore remains active until the owner calls End, or until the context is disposed or returned to its pool.
     private bool IsTransactionCompleted => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
+
+    public void OnGuarded(ILockLease lease) => FirstLease ??= lease;
+
+    /// <summary>Reports that the transaction was rolled back to a savepoint that precedes its first guard.</summary>
+    public void OnGuardsRolledBack() => FirstLease = null;
 
     public void OnHandlerStarting()
     {
@@ -275,7 +266,7 @@ internal sealed class GuardedTransaction
         }
         else if (change.CurrentState == ConnectionState.Open && HasFailed)
         {
-            // Disable a connection that is reopened after a failure. That also stops Dapper and contexts without the interceptors.
+            // Disable a connection that is reopened after a failure. That also stops Dapper.
             ConnectionBlock.BlockOrClose(Connection);
         }
     }

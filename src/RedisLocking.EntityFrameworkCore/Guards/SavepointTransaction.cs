@@ -8,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// Represents a transaction that a <c>[Fenced]</c> handler has started, as a savepoint. Its commit takes effect only if the fenced transaction commits.
 /// </summary>
 /// <param name="inner">The fenced transaction.</param>
-/// <param name="guarded">Tracks the leases, writes and failures of the fenced transaction.</param>
+/// <param name="guarded">Tracks the writes and failures of the fenced transaction.</param>
 internal sealed class SavepointTransaction(IDbContextTransaction inner, GuardedTransaction guarded) : WrappedTransaction(inner)
 {
     private readonly string _name = FormattableString.Invariant($"fenced_{guarded.Savepoints.Count}");

@@ -1,14 +1,8 @@
-using Microsoft.EntityFrameworkCore;
-using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Fence;
-
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>The base class of the interceptors for <c>GuardOwnTransactions</c>. Their synchronous methods block, because the fence is asynchronous.</summary>
+/// <summary>The base class of the fence's interceptors. Their synchronous methods block, because the fence is asynchronous.</summary>
 internal abstract class FenceInterceptor
 {
-    protected static ContextFence? FindFence(DbContext? context) => FencedContext.From(context)?.Fence;
-
     /// <summary>Blocks until the step has completed, and returns the interception result unchanged.</summary>
     protected static T Wait<T>(Task? step, T result)
     {

@@ -18,10 +18,9 @@ internal sealed class WriteStartInterceptor : IDbCommandInterceptor, IDbTransact
     // The command is classified here, because the fence can later give it a transaction and append SQL.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        if (CommitTracker.Current is not { } tracker || eventData.Context is not { } context)
+        if (CommitTracker.Current is not { } tracker || ContextState.From(eventData.Context) is not { Context: var context } state)
             return result;
 
-        var state = ContextState.GetOrCreate(context);
         var ambient = result.Transaction is null ? FindAmbientTransaction(state) : null;
         var isInTransaction = result.Transaction is not null || ambient is not null;
         if (FindWriteKind(state, eventData.CommandSource, result.CommandText, isInTransaction) is not { } kind)

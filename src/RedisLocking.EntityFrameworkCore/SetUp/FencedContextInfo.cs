@@ -12,6 +12,9 @@ internal sealed record FencedContextInfo(FencingRegistration Registration, Type 
 
     public string? FenceTable { get; init; }
 
+    /// <summary>Gets whether the context has the fence from <c>UseFencing</c>, and not from the options of the container.</summary>
+    public bool HasOwnOptions { get; init; }
+
     public DatabaseIdentity Database { get; init; } = DatabaseIdentity.Unknown;
 
     public DbContextFencingOptions Options => Registration.Options;

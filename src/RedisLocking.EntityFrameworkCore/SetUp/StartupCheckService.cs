@@ -2,10 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>
-/// Runs the <see cref="StartupChecks"/> for contexts with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>. That option needs no <c>[Fenced]</c>
-/// attribute, so the checks that the attribute triggers don't cover it.
-/// </summary>
+/// <summary>Runs the <see cref="StartupChecks"/> for each context that has <c>AddFence</c>.</summary>
 internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecycleService, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
@@ -14,14 +11,14 @@ internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecyc
     // Runs before the web server and the workers start, and therefore possibly before the database is migrated. It sends no SQL.
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        checks.ValidateAutomaticFencesEarly();
+        checks.ValidateContextsEarly();
         return Task.CompletedTask;
     }
 
     // Creates the contexts, which the previous hosted services have configured by now.
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        checks.CheckAutomaticFences();
+        checks.CheckContexts();
         return Task.CompletedTask;
     }
 

@@ -19,8 +19,8 @@ internal static class TemporaryContexts
         return descriptor is { Lifetime: ServiceLifetime.Singleton } && descriptor.HasEFCoreFactory() ? descriptor.ImplementationFactory!(root) : null;
     }
 
-    /// <summary>Creates a context with a copy of its singleton options. Returns null if the context must be resolved from the scope instead.</summary>
-    public static DbContext? TryCreate(FencingRegistration registration, IServiceProvider root, IServiceProvider scope)
+    /// <summary>Creates a singleton context with a copy of its options. Returns null if the context must be resolved from the scope instead.</summary>
+    public static DbContext? TryCreate(FencingRegistration registration, IServiceProvider root)
     {
         // An application's factory method might initialize the context in a way that affects its model.
         var type = registration.ContextType;
@@ -29,10 +29,9 @@ internal static class TemporaryContexts
         if (!isCreatedByConstructor || TryCreateOptions(registration.Services, root, type) is not { } options)
             return null;
 
-        var isCreatedFromRoot = descriptor!.Lifetime == ServiceLifetime.Singleton || descriptor.HasEFCoreFactory();
         try
         {
-            return (DbContext)ActivatorUtilities.CreateInstance(isCreatedFromRoot ? root : scope, type, options);
+            return (DbContext)ActivatorUtilities.CreateInstance(root, type, options);
         }
         catch (InvalidOperationException)
         {

@@ -21,7 +21,6 @@ internal sealed class CheckedTransaction(object identity)
     private volatile LockSet _lockedRows = [];
     private volatile bool _hasEnded;
     private RowUpdateGate? _updateGate;
-    private PauseState? _pause;
 
     // The locks of all requests that have started inside the transaction. These requests can run in parallel.
     private ConcurrentQueue<HeldLock>? _innerLocks;
@@ -82,7 +81,16 @@ internal sealed class CheckedTransaction(object identity)
     /// <summary>Gets a callback that disposes an idle limit however the transaction ends, or null if its end can't be observed.</summary>
     public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; private set; }
 
-    public PauseState Pause => _pause ??= new PauseState();
+    public HolderMarks Marks => field ??= new HolderMarks();
+
+    /// <summary>Gets the locks for which <see cref="PauseProtection"/> has prepared the transaction.</summary>
+    public LockSet ProtectedLocks { get; private set; } = [];
+
+    /// <summary>Gets the idle time after which the database terminates the transaction, or null if that limit must still be set.</summary>
+    public TimeSpan? IdleLimit { get; private set; }
+
+    /// <summary>Gets an object that removes the idle limit from the connection when it's disposed.</summary>
+    public IAsyncDisposable? IdleLimitRemover { get; private set; }
 
     public bool IsOpen => identity is Transaction
         ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
@@ -214,8 +222,8 @@ internal sealed class CheckedTransaction(object identity)
     public bool HasLockedRowForNewerLease(HeldLock held) => _lockedRows.HasRepeatedNames && HasLockedRow(held) && HasNewerLease(_lockedRows, held);
 
     /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
-    public RowHolder CreateRowHolder(HeldLock held, DbConnection connection, bool isExclusive) =>
-        new(connection, () => IsOpen && HasLockedRow(held), isExclusive, IsAutomatic: true, SessionId);
+    public RowHolder CreateRowHolder(HeldLock held, DbConnection connection, bool isExclusive, bool isAutomatic) =>
+        new(connection, () => IsOpen && HasLockedRow(held), isExclusive, isAutomatic, SessionId);
 
     public void MarkRowsLocked(LockSet locks) => _lockedRows = _lockedRows.Union(locks);
 
@@ -224,11 +232,23 @@ internal sealed class CheckedTransaction(object identity)
     {
         var forgotten = _lockedRows;
         _lockedRows = [];
-        _pause?.OnPartialRollback();
+
+        // On PostgreSQL, a rollback to a savepoint also undoes the marks and the idle limit.
+        ProtectedLocks = [];
+        IdleLimit = null;
         return forgotten;
     }
 
-    public ValueTask RemoveIdleLimitAsync() => _pause?.LimitRemover?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public void OnProtected() => ProtectedLocks = Locks;
+
+    public void OnIdleLimitSet(TimeSpan limit, IAsyncDisposable remover)
+    {
+        // Removing the first limit also removes the later ones.
+        IdleLimitRemover ??= remover;
+        IdleLimit = limit;
+    }
+
+    public ValueTask RemoveIdleLimitAsync() => IdleLimitRemover?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <summary>
     /// Marks a <c>DbTransaction</c> as completed after the context has stopped using it. This doesn't affect a <c>TransactionScope</c>, which can remain

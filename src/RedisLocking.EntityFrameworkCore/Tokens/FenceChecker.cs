@@ -31,9 +31,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
 
     public TransactionControl TransactionControl => field ??= new TransactionControl(connection);
 
-    public KnownRows KnownRows { get; } = new(connection);
-
-    public SchemaTracker Schema => field ??= new SchemaTracker(KnownRows, interceptors);
+    public KnownRows KnownRows { get; } = new(connection, interceptors);
 
     public FenceWarnings Warnings => field ??= new FenceWarnings(connection.Context, options.AnyContextRecordsTokenOnAcquire);
 
@@ -85,7 +83,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         {
             return await CheckInBatchesAsync(locks, comparison, session, check, cancellationToken).ConfigureAwait(false);
         }
-        catch (DbException failure) when (TransactionControl.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
+        catch (DbException failure) when (!check.IsGuard && TransactionControl.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
         {
             // Skipping is safe, because if the application's command writes, it fails with the same error.
             return MarkSkipped(comparison.Attempted, check, SkipReason.ReadOnly);
@@ -100,7 +98,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         {
             return MarkSkipped(comparison.Attempted, check, SkipReason.MissingTable);
         }
-        catch (ArgumentException failure) when (transactionSession is not null && TransactionControl.IsImplicitCommit(failure))
+        catch (ArgumentException failure) when (!check.IsGuard && transactionSession is not null && TransactionControl.IsImplicitCommit(failure))
         {
             // There is no transaction in which the rows could be locked, so only check the tokens.
             var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transactionSession.Transaction };
@@ -110,8 +108,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
         {
             // Abort the transaction, because the application might catch the exception and commit anyway.
             check.Transaction!.OnRejected(rejection);
-            await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
-            await TransactionControl.AbortAsync(transactionSession).ConfigureAwait(false);
+            await TransactionControl.AbortAsync(check.Transaction, transactionSession).ConfigureAwait(false);
             throw;
         }
         finally
@@ -185,6 +182,13 @@ internal sealed class FenceChecker(IRelationalConnection connection, DbContextFe
     {
         if (check.Transaction is not { CanUseFenceTable: false } transaction)
             return SkipReason.None;
+
+        if (check.IsGuard)
+        {
+            transaction.OnStatementSent();
+            transaction.OnTableAccessKnown(canUseFenceTable: true, transaction.SessionId);
+            return SkipReason.None;
+        }
 
         if (transaction.IsHidden)
         {

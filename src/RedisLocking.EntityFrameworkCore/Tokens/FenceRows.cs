@@ -45,6 +45,9 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>Determines whether a transaction of the lease on another connection has locked the row in any mode.</summary>
     public bool IsLockedByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Length > 0;
 
+    /// <summary>Determines whether the fence has locked the row for another connection of the lease, without the application requesting it.</summary>
+    public bool IsLockedAutomaticallyByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any(holder => holder.IsAutomatic);
+
     /// <summary>Returns the locks for which <see cref="IsWrittenByOther"/> is true, unless the database server reports otherwise.</summary>
     /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
     public async Task<LockSet> FindWrittenByOtherAsync(SqlSession session, LockSet locks, CancellationToken cancellationToken)
@@ -136,7 +139,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public void Mark(SqlSession session, CheckedTransaction transaction, LockSet locks)
     {
         if (Provider.TerminatesPausedHolders)
-            transaction.Pause.Marks.AppendTo(session, Table, locks.Sorted.Entries);
+            transaction.Marks.AppendTo(session, Table, locks.Sorted.Entries);
     }
 
     /// <inheritdoc cref="PausedHolderWatch.Start"/>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.Sql;
 
@@ -11,6 +12,7 @@ internal sealed class HeldLock : ILeaseState
     private readonly DateTimeOffset _createdAt;
     private readonly List<CheckedTransaction> _transactions = [];
     private long _rowUpdatedAtTicks;
+    private bool _hasOwner = true;
 
     private HeldLock(ILockLease lease, LeaseStates states, RunningRequest request)
     {
@@ -27,7 +29,8 @@ internal sealed class HeldLock : ILeaseState
     public bool IsLost => Lease.Lost.IsCancellationRequested;
 
     /// <summary>Gets the request that owns the lease. If nested requests share it, that is the outermost one.</summary>
-    public RunningRequest Request { get; }
+    /// <remarks>A guard can check a lease that no request has yet. Until one does, this is the caller of the guard.</remarks>
+    public RunningRequest Request { get; private set; }
 
     /// <summary>Gets the values that the lease records in its fence row.</summary>
     public FenceEntry Entry { get; }
@@ -105,12 +108,29 @@ internal sealed class HeldLock : ILeaseState
     private DateTimeOffset Now => Time.GetUtcNow();
 
     /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
-    public static LockSet From(RunningRequest request) => RequestLocks.Find(request)?.Locks ?? [];
+    public static LockSet From(RunningRequest request) => RequestState.Find(request)?.Locks ?? [];
 
     public static HeldLock GetOrCreate(ILockLease singleLease, RunningRequest request)
     {
         var states = LeaseStates.From(singleLease);
-        return states.Find<HeldLock>() ?? states.GetOrAdd(new HeldLock(singleLease, states, request));
+        var held = states.Find<HeldLock>() ?? states.GetOrAdd(new HeldLock(singleLease, states, request));
+        if (!Interlocked.Exchange(ref held._hasOwner, true))
+            held.Request = FindOwner(singleLease, request);
+        return held;
+    }
+
+    /// <summary>Returns the locks of a lease that is passed to a guard.</summary>
+    public static LockSet ForGuard(ILockLease lease)
+    {
+        // Like other work outside of a request, such a guard has no default idle limit.
+        var caller = RunningRequest.Innermost ?? new RunningRequest("GuardAsync") { Kind = RequestKind.Work };
+        return [.. lease.Flatten().Select(GetOrCreateWithoutOwner)];
+
+        HeldLock GetOrCreateWithoutOwner(ILockLease singleLease)
+        {
+            var states = LeaseStates.From(singleLease);
+            return states.Find<HeldLock>() ?? states.GetOrAdd(new HeldLock(singleLease, states, caller) { _hasOwner = false });
+        }
     }
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
@@ -121,7 +141,7 @@ internal sealed class HeldLock : ILeaseState
     {
         LockSet locks = [];
         foreach (var request in RunningRequest.InCurrentFlow().Reverse())
-            locks = RequestLocks.Find(request)?.CombineWith(locks) ?? locks;
+            locks = RequestState.Find(request)?.CombineWith(locks) ?? locks;
         return locks;
     }
 

@@ -33,7 +33,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
     /// <summary>Protects a transaction before it writes. The next holder can wait for the written rows, although the fence rows aren't locked yet.</summary>
     public async Task BeforeWriteAsync(CheckedTransaction transaction, CancellationToken cancellationToken)
     {
-        if (transaction.Pause.ProtectedLocks == transaction.Locks || transaction.FindSession(connection.DbConnection) is not { } session)
+        if (transaction.ProtectedLocks == transaction.Locks || transaction.FindSession(connection.DbConnection) is not { } session)
             return;
 
         session.CommandTimeout = connection.CommandTimeout;
@@ -52,7 +52,7 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
             return null;
 
         // The transaction can outlive the call to RunWithFenceAsync, so the async flow alone doesn't identify that work.
-        var hasOnlyRequestLocks = transaction.Locks.TrueForAll(static held => held.Request is not RunningLease);
+        var hasOnlyRequestLocks = transaction.Locks.TrueForAll(static held => held.Request.Kind is not (RequestKind.Work or RequestKind.Job));
         return hasOnlyRequestLocks ? DefaultIdleLimits.FindForHandler(transaction.Locks.Select(static held => held.Lease)) : null;
     }
 
@@ -61,8 +61,8 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
 
     private async Task ProtectAsync(FencedTransaction session, CheckedTransaction transaction, CancellationToken cancellationToken)
     {
-        var added = transaction.Locks.Except(transaction.Pause.ProtectedLocks);
-        transaction.Pause.OnProtected(transaction.Locks);
+        var added = transaction.Locks.Except(transaction.ProtectedLocks);
+        transaction.OnProtected();
         if (configuredLimit is null)
             rows.Mark(session, transaction, added);
 
@@ -72,9 +72,9 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
         if (!canRemoveLimit || FindLimit(transaction) is not { } limit)
             return;
 
-        var hadLimit = transaction.Pause.LimitRemover is not null;
+        var hadLimit = transaction.IdleLimitRemover is not null;
         await LimitIdleTimeAsync(session, transaction, limit, cancellationToken).ConfigureAwait(false);
-        if (staysOnConnection && !hadLimit && transaction.Pause.LimitRemover is { } idleLimit)
+        if (staysOnConnection && !hadLimit && transaction.IdleLimitRemover is { } idleLimit)
             ScheduleRemoval(transaction, idleLimit);
     }
 
@@ -88,11 +88,11 @@ internal sealed class PauseProtection(IRelationalConnection connection, FenceRow
 
     private async Task LimitIdleTimeAsync(FencedTransaction session, CheckedTransaction transaction, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var isStricter = transaction.Pause.Limit is null || limit < transaction.Pause.Limit;
+        var isStricter = transaction.IdleLimit is null || limit < transaction.IdleLimit;
         if (limit == Timeout.InfiniteTimeSpan || !isStricter || !rows.Provider.HasIdleLimit)
             return;
 
         var remover = await rows.LimitIdleTimeAsync(session, limit, cancellationToken).ConfigureAwait(false);
-        transaction.Pause.OnLimitSet(limit, remover);
+        transaction.OnIdleLimitSet(limit, remover);
     }
 }

@@ -46,6 +46,12 @@ internal sealed record RowCheck(RowState RequiredState, CheckedTransaction? Tran
     /// </summary>
     public bool IsCommitNext { get; init; }
 
+    /// <summary>
+    /// Gets whether the application has requested the check, and relies on its row locks. The check is then never skipped, and waits for another guard of
+    /// the same lease.
+    /// </summary>
+    public bool IsGuard { get; init; }
+
     /// <summary>Gets whether the caller blocks its thread. The check then uses the driver's synchronous methods, so that it needs no second thread.</summary>
     public bool IsSynchronous { get; init; }
 

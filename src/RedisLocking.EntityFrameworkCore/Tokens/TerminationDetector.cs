@@ -73,7 +73,7 @@ internal sealed class TerminationDetector(IRelationalConnection connection, Fenc
 
     private bool HasExceededLimit(CheckedTransaction transaction)
     {
-        var limit = transaction.Pause.Limit ?? checker.PauseProtection.FindLimit(transaction);
+        var limit = transaction.IdleLimit ?? checker.PauseProtection.FindLimit(transaction);
         return transaction.IdleClock!.IdleTime >= limit;
     }
 

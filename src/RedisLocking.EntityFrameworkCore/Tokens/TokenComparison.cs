@@ -61,7 +61,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     // would deadlock the request.
     private async Task<LockSet> ExcludeWrittenByOtherTransactionAsync(LockSet locks, CancellationToken cancellationToken)
     {
-        var writtenByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
+        var candidates = check.IsGuard ? locks.FindAll(Rows.IsLockedAutomaticallyByOther) : locks;
+        var writtenByOther = await Rows.FindWrittenByOtherAsync(session, candidates, cancellationToken).ConfigureAwait(false);
         if (check.LocksRows || check.Effect.Writes())
         {
             // Not every database can confirm that the other transaction is still open, so also look for a newer token.
@@ -105,7 +106,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var expected = locks.FindAll(held => held.WasRecorded);
         var mismatched = await FindMismatchedAsync(expected, state, cancellationToken).ConfigureAwait(false);
         var verified = expected.Except(mismatched);
-        OnPassed(verified, state, hasRecorded: false);
+        OnPassed(verified, state);
         return locks.Except(verified);
     }
 
@@ -140,7 +141,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     /// <summary>Writes the token of each lease to its row, unless the row has a newer token.</summary>
     private async Task RecordAsync(LockSet locks, CancellationToken cancellationToken)
     {
-        var readWithoutToken = locks.FindAll(HasReadWithoutToken);
+        // A guard precedes the reads that it protects, so a retry can guard its new transaction after a rollback.
+        var readWithoutToken = check.IsGuard ? [] : locks.FindAll(HasReadWithoutToken);
 
         // Reject a lease that is lost and very old, because a newer holder might have changed the data that was read, and the cleanup of the fence table
         // might have removed that holder's row since. MayPredateCleanup is true only for a lost lease, so ThrowIfLost always throws here.
@@ -170,7 +172,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         }
 
         var state = check.Transaction is null ? RowState.Recorded : RowState.Updated;
-        OnPassed(locks, state, hasRecorded: true);
+        OnPassed(locks, state);
     }
 
     /// <summary>
@@ -191,10 +193,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
 
     /// <summary>Caches the state of the rows, and makes row locks known to the other transactions of the leases, so that they don't wait for them.</summary>
-    /// <param name="locks">The locks whose check has passed.</param>
-    /// <param name="state">The state that the rows have reached.</param>
-    /// <param name="hasRecorded">Whether the check has written the tokens to the rows, as opposed to finding them there.</param>
-    private void OnPassed(LockSet locks, RowState state, bool hasRecorded)
+    private void OnPassed(LockSet locks, RowState state)
     {
         // If a token is already committed, don't replace that state with one that is valid only until this transaction ends.
         var changed = check.IsCommitNext ? locks.FindAll(held => checker.KnownRows.GetState(held, transaction: null) != RowState.Recorded) : locks;
@@ -208,19 +207,15 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         if (state == RowState.Updated)
             locks.ForEach(static held => held.OnRowUpdated());
 
-        if (!check.IsCommitNext)
-        {
-            // Recording the token has written the row. Verifying it has only acquired a shared lock, which other transactions of the lease can also acquire.
-            foreach (var held in locks)
-                Rows.GetLeaseState(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded));
-        }
-        else if (state == RowState.Updated && checker.HasInterceptors)
-        {
-            // An interceptor might write through another context before the commit, and must not wait for this row. IsAutomatic is false so that SqlFence
-            // still waits for it, because the transaction of SqlFence could outlast this one.
-            foreach (var held in locks)
-                Rows.GetLeaseState(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false });
-        }
+        // Directly before a commit, only an interceptor can start another transaction, and it must not wait for an updated row.
+        var isExclusive = state == RowState.Updated;
+        if (check.IsCommitNext && !(isExclusive && checker.HasInterceptors))
+            return;
+
+        // SqlFence and guards wait for a row lock that isn't automatic, because their transactions could outlast this one.
+        var isAutomatic = !check.IsGuard && !check.IsCommitNext;
+        foreach (var held in locks)
+            Rows.GetLeaseState(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive, isAutomatic));
     }
 
     /// <summary>
@@ -233,7 +228,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             return false;
 
         // The application might have read in any schema, so a token that was recorded elsewhere might not have protected that read.
-        if (checker.Schema.IsConnectionExposed)
+        if (checker.KnownRows.IsConnectionExposed)
             return held.WasRecorded;
 
         // If the token was recorded in this database and wasn't rolled back, the row probably lacks it because the context has switched to another schema.

@@ -95,7 +95,12 @@ internal sealed class TransactionControl(IRelationalConnection connection)
         }
     }
 
-    public Task AbortAsync(FencedTransaction session) => session.AbortAsync(_tables.FenceTable.Dialect);
+    /// <summary>Ensures that the transaction can commit nothing. Its idle limit is removed first, because the connection might close.</summary>
+    public async Task AbortAsync(CheckedTransaction transaction, FencedTransaction session)
+    {
+        await transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
+        await session.AbortAsync(_tables.FenceTable.Dialect).ConfigureAwait(false);
+    }
 
     public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
         session.ExecuteAsync(Provider.MakeReadOnlyStatement!, [], cancellationToken);

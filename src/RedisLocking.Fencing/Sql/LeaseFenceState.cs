@@ -43,9 +43,6 @@ internal sealed class LeaseFenceState(string location) : ILeaseState
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(
         ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
 
-    /// <summary>Determines whether the holder that was added last for a connection has written the row.</summary>
-    public bool WasLastWrittenBy(DbConnection connection) => _holders.FindLast(holder => holder.Connection == connection) is { IsExclusive: true };
-
     /// <summary>Returns the transactions on other connections that have locked the row.</summary>
     public RowHolder[] GetOtherHolders(DbConnection connection)
     {

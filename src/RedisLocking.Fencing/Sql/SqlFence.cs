@@ -200,7 +200,7 @@ public sealed class SqlFence
             : throw new ArgumentException($"The connection for table '{Table}' is not open.", nameof(connection));
     }
 
-    internal Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
+    private Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
         transaction.RunOrAbortAsync(_table, idleLimit, () => RecordTokensAsync(transaction, lease, cancellationToken), cancellationToken);
 
     private async Task RecordTokensAsync(FencedTransaction transaction, ILockLease lease, CancellationToken cancellationToken)
@@ -231,8 +231,8 @@ public sealed class SqlFence
         }
     }
 
-    // With the GuardOwnTransactions option, the EF Core integration might have locked the fence row automatically in another transaction of the same
-    // request. That row lock already blocks other holders, and waiting for it would deadlock the request.
+    // The EF Core fence might have locked the fence row automatically in another transaction of the same request. That row lock already
+    // blocks other holders, and waiting for it would deadlock the request.
     private async Task<bool> IsGuardedByOtherTransactionAsync(FencedTransaction transaction, FenceEntry entry, CancellationToken cancellationToken)
     {
         var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);

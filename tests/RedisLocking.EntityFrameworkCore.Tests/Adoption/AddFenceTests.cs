@@ -130,7 +130,6 @@ public sealed class AddFenceTests
 
         new ServiceCollection().AddFence<ShopDb>(options => defaults = options);
 
-        defaults.GuardOwnTransactions.ShouldBeTrue();
         defaults.RemoveOldRows.ShouldBeTrue();
         defaults.StoreAnswers.ShouldBeFalse();
     }

@@ -8,17 +8,6 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Advice;
 public sealed class PostgreSqlWarningAdviceTests(Databases databases) : RequestAdviceTest(databases, Provider.PostgreSql)
 {
     [Fact]
-    public async Task Release_before_the_commit_is_resolved_by_locking_outside_the_transaction_or_by_the_automatic_fence()
-    {
-        RegisterFence = services => services.AddFence<ShopDb>(options => options.GuardOwnTransactions = false);
-        await ShouldWarnAsync(LogEventIds.LockReleasedBeforeCommit, () => InTransactionAsync(SellAsync));
-
-        await ShouldWorkAsync(99, () => RunLockedAsync(() => InTransactionAsync(() => BuyAsync(Db))));
-        RegisterFence = services => services.AddFence<ShopDb>();
-        await ShouldWorkAsync(99, () => InTransactionAsync(SellAsync));
-    }
-
-    [Fact]
     public async Task Unguarded_procedure_call_is_resolved_by_a_transaction()
     {
         await TestDatabase.ExecuteScalarAsync(Db, $"CREATE PROCEDURE buy() LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = {Id}'");

@@ -75,7 +75,7 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
 
         Task StartAsync() => StartWithHandlerAsync(services => services
             .AddScoped(_ => new ShopDb(options.Options))
-            .AddFence<ShopDb>(fence => fence.GuardOwnTransactions = false));
+            .AddFence<ShopDb>());
     }
 
     [Fact]
@@ -89,19 +89,20 @@ public sealed class StartupErrorAdviceTests(Databases databases) : HostedShopTes
     }
 
     [Fact]
-    public async Task RecordTokenOnAcquire_works_after_GuardOwnTransactions_is_set()
+    public async Task Context_with_custom_options_is_fenced_after_IdleLimit_is_passed_to_UseFencing()
     {
-        await ShouldRejectAsync(() => StartAsync(guards: false), "Set both");
+        var idleLimit = TimeSpan.FromMinutes(5);
+        var options = Database.Options<ShopDb>().UseFencing();
+        await ShouldRejectAsync(() => StartAsync(idleLimit), "Pass it to UseFencing instead");
 
-        await StartAsync(guards: true);
+        options.UseFencing(idleLimit);
+        await StartAsync(limitOfAddFence: null);
 
         await ShouldBeFencedAsync<ShopDb>();
 
-        Task StartAsync(bool guards) => StartHostAsync(services => AddFenced<ShopDb>(services, options =>
-        {
-            options.RecordTokenOnAcquire = true;
-            options.GuardOwnTransactions = guards;
-        }));
+        Task StartAsync(TimeSpan? limitOfAddFence) => StartHostAsync(services => services
+            .AddScoped(_ => new ShopDb(options.Options))
+            .AddFence<ShopDb>(fence => fence.IdleLimit = limitOfAddFence));
     }
 
     [Fact]

@@ -114,18 +114,19 @@ public sealed class StartupWarningAdviceTests(Databases databases) : HostedShopT
     }
 
     [Fact]
-    public async Task Other_connections_are_not_reported_after_their_category_is_turned_off()
+    public async Task Other_connections_are_not_reported_after_they_are_suppressed_or_their_category_is_turned_off()
     {
         var warning = (await StartAsync(_ => { })).ShouldHaveSingleItem();
         warning.Id.Id.ShouldBe(LogEventIds.OtherConnections);
 
         (await StartAsync(logging => logging.AddFilter(warning.Category, LogLevel.None))).ShouldBeEmpty();
+        (await StartAsync(_ => { }, options => options.SuppressStartupWarnings<ShopDb>())).ShouldBeEmpty();
 
         await ShouldBeFencedAsync<ShopDb>();
 
-        async Task<IReadOnlyList<FakeLogRecord>> StartAsync(Action<ILoggingBuilder> configure)
+        async Task<IReadOnlyList<FakeLogRecord>> StartAsync(Action<ILoggingBuilder> configure, Action<DbContextFencingOptions>? configureFence = null)
         {
-            await StartHostAsync(services => AddFenced<ShopDb>(services, options => options.RecordTokenOnAcquire = true)
+            await StartHostAsync(services => AddFenced<ShopDb>(services, configureFence + (options => options.RecordTokenOnAcquire = true))
                 .AddSingleton<ILoggerFactory, LoggerFactory>()
                 .AddLogging(logging => configure(logging.SetMinimumLevel(LogLevel.Warning).AddFakeLogging())));
             return Scope.GetFakeLogCollector().GetSnapshot();

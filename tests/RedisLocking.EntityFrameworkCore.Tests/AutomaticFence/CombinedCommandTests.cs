@@ -103,13 +103,9 @@ public sealed class CombinedCommandTests(Databases databases) : LockedShopTest(d
         await StockShouldBeAsync(100 - Purchases);
     }
 
-    private async Task InsertElsewhereAsync(FakeLease lease)
+    private Task InsertElsewhereAsync(FakeLease lease) => Database.CommitElsewhereAsync(lease, db =>
     {
-        await using var db = Database.NewShop();
-        await using var transaction = await db.Database.BeginTransactionAsync();
-        await db.GuardAsync(lease);
         db.Add(new Product { Id = OtherProductId });
-        await db.SaveChangesAsync();
-        await transaction.CommitAsync();
-    }
+        return db.SaveChangesAsync();
+    });
 }

@@ -30,6 +30,26 @@ public abstract class EnclosingLockTests(Databases databases, Provider provider)
     }
 
     [Fact]
+    public async Task Fenced_message_that_fails_in_a_joined_transaction_causes_no_warning()
+    {
+        Start();
+        await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.ReadCommitted);
+
+        await Should.ThrowAsync<FormatException>(() => RunLockedAsync(BuyAndFailAsync, new FencedSell(Id)));
+        await RunLockedAsync(() => BuyAsync(Db), new FencedSell(Id));
+        await transaction.CommitAsync();
+
+        await StockShouldBeAsync(99);
+        Log.Lines.ShouldBeEmpty();
+
+        async Task BuyAndFailAsync()
+        {
+            await BuyAsync(Db);
+            throw new FormatException();
+        }
+    }
+
+    [Fact]
     public async Task Fenced_message_in_a_transaction_from_before_both_locks_reads_after_the_token_of_its_sender_is_recorded()
     {
         Start();

@@ -31,18 +31,14 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
         TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
 
     /// <summary>Builds the application, and sets <see cref="ShopTest.Scope"/> to a new request scope.</summary>
-    protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null)
+    protected void Start(TestDatabase? database = null, TimeSpan? idleLimit = null)
     {
         var services = new ServiceCollection()
             .AddSingleton<ILoggerFactory>(Log)
             .AddSingleton<TimeProvider>(Time)
             .AddTestLocking()
             .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
-            .AddFence<ShopDb>(options =>
-            {
-                options.GuardOwnTransactions = guards;
-                options.IdleLimit = idleLimit;
-            });
+            .AddFence<ShopDb>(options => options.IdleLimit = idleLimit);
         Scope = CreateScope(services);
     }
 

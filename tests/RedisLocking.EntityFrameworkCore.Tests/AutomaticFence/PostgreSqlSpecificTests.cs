@@ -98,7 +98,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         Db.Database.SetCommandTimeout(1);
 
         // The previous holder leaves its transaction open, so the fence row remains locked.
-        var previousHolder = DisposeAfterTest(Database.NewShop());
+        var previousHolder = DisposeAfterTest(Database.NewFencedShop());
         await previousHolder.Database.BeginTransactionAsync();
         await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
 

@@ -102,7 +102,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [Fact]
     public async Task Raw_SQL_of_a_second_context_outside_of_the_fenced_transaction_is_logged()
     {
-        Start(guards: false);
+        Start();
 
         await RunLockedAsync(() => NewContext().Products.CountAsync(), new FencedSell(Id));
         Log.Count("sends raw SQL through a second ShopDb").ShouldBe(0);

@@ -42,12 +42,10 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         (await Db.Products.AnyAsync(product => product.Id == OtherProductId)).ShouldBeTrue();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task TransactionScope_holds_a_lock_acquired_inside_it(bool guards)
+    [Fact]
+    public async Task TransactionScope_holds_a_lock_acquired_inside_it()
     {
-        Start(guards);
+        Start();
         using (var scope = NewTransactionScope())
         {
             await RunLockedAsync(() => BuyAsync(Db));
@@ -57,7 +55,6 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
 
         (await IsFreeAsync()).ShouldBeTrue();
         await StockShouldBeAsync(99);
-        Log.CountEvent(LogEventIds.LockReleasedBeforeCommit).ShouldBe(0);
     }
 
     [Fact]
@@ -98,13 +95,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         await StockShouldBeAsync(99);
     }
 
-    protected async Task RecordTokenElsewhereAsync(ILockLease lease)
-    {
-        await using var db = Database.NewShop();
-        await using var transaction = await db.Database.BeginTransactionAsync();
-        await db.GuardAsync(lease);
-        await transaction.CommitAsync();
-    }
+    protected Task RecordTokenElsewhereAsync(ILockLease lease) => Database.CommitElsewhereAsync(lease);
 }
 
 [Tier.System]

@@ -9,9 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 [Tier.Unit]
 public sealed class CommandRulesTests
 {
-    private const int BooleanFactCount = 9;
-    private const FenceSteps GuardSteps =
-        FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
+    private const int BooleanFactCount = 7;
     private const FenceSteps OpenTransactionSteps = FenceSteps.DependOnLocks | FenceSteps.RestartTransaction | FenceSteps.LockRow | FenceSteps.ForgetRowLocks;
     private const FenceSteps HiddenTransactionSteps = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
@@ -25,13 +23,11 @@ public sealed class CommandRulesTests
            let facts = new CommandFacts(source, HasRawSql: (bits & 1) != 0)
            {
                IsGuarded = (bits & 2) != 0,
-               IsOutsideFencedTransaction = (bits & 4) != 0,
-               IsInFencedDatabase = (bits & 8) != 0,
-               HasLease = (bits & 16) != 0,
-               HasLocks = (bits & 32) != 0,
-               TransactionHasLocks = (bits & 64) != 0,
-               HasOtherWriter = (bits & 128) != 0,
-               CanCombine = (bits & 256) != 0,
+               HasLease = (bits & 4) != 0,
+               HasLocks = (bits & 8) != 0,
+               TransactionHasLocks = (bits & 16) != 0,
+               HasOtherWriter = (bits & 32) != 0,
+               CanCombine = (bits & 64) != 0,
                Effect = effect,
                Transaction = transaction,
            }
@@ -43,52 +39,38 @@ public sealed class CommandRulesTests
         Enum.GetValues<FenceSteps>().Where(step => !AllCommands.Any(command => command.Steps.HasFlag(step))).ShouldBeEmpty();
 
     [Fact]
-    public void Command_without_a_lease_or_a_guard_is_not_fenced() => AssertRule(
-        facts => facts is { IsGuarded: false, IsOutsideFencedTransaction: false, HasLease: false, HasLocks: false, TransactionHasLocks: false },
+    public void Command_without_a_lease_is_not_fenced() => AssertRule(
+        facts => facts is { HasLease: false, HasLocks: false, TransactionHasLocks: false },
         steps => (steps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
-    public void Every_command_in_a_guarded_transaction_checks_for_its_failure() =>
-        AssertRule(facts => facts.IsGuarded, steps => steps.HasFlag(FenceSteps.CheckGuard));
+    public void Guarded_transaction_has_the_same_steps_as_any_other_except_that_it_is_never_restarted() =>
+        AllCommands
+            .Where(command => command.Facts.IsGuarded)
+            .Where(command => command.Steps != (CommandRules.Decide(command.Facts with { IsGuarded = false }) & ~FenceSteps.RestartTransaction))
+            .Take(3)
+            .ShouldBeEmpty();
 
     [Fact]
-    public void Command_that_might_write_in_a_guarded_transaction_is_checked() =>
-        AssertRule(
-            facts => facts is { IsGuarded: true, IsOutsideFencedTransaction: false } && (facts.HasRawSql || !IsQuery(facts)),
-            steps => steps.HasFlag(FenceSteps.CheckWrite));
-
-    [Fact]
-    public void Second_context_outside_of_the_fenced_transaction_can_only_query()
-    {
-        AssertRule(facts => facts.IsOutsideFencedTransaction && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
-        AssertRule(facts => !facts.IsOutsideFencedTransaction || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
-        AssertRule(
-            facts => facts is { IsOutsideFencedTransaction: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts),
-            steps => steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction));
-    }
-
-    [Fact]
-    public void No_token_is_recorded_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
-        AssertRule(
-            facts => facts.IsInFencedDatabase || facts.Effect is SqlEffect.Setting,
-            steps => (steps & ~GuardSteps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
+    public void No_token_is_recorded_for_a_setting() =>
+        AssertRule(facts => facts.Effect is SqlEffect.Setting, steps => (steps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
     public void Token_is_recorded_before_every_locked_read_and_write()
     {
-        AssertRule(facts => IsLocked(facts) && MayWrite(facts), RecordsToken);
-        AssertRule(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => RecordsToken(steps) != steps.HasFlag(FenceSteps.DeferToOtherWriter));
+        AssertRule(facts => facts.HasLocks && MayWrite(facts), RecordsToken);
+        AssertRule(facts => facts.HasLocks && facts.Effect is SqlEffect.Read, steps => RecordsToken(steps) != steps.HasFlag(FenceSteps.DeferToOtherWriter));
         AssertRule(facts => !facts.HasOtherWriter, steps => !steps.HasFlag(FenceSteps.DeferToOtherWriter));
     }
 
     [Fact]
     public void Locked_write_commits_only_in_a_transaction_that_checks_the_fence_rows() => AssertRule(
-        facts => IsLocked(facts) && MayWrite(facts),
+        facts => facts.HasLocks && MayWrite(facts),
         steps => steps.HasFlag(FenceSteps.DependOnLocks) != steps.HasFlag(FenceSteps.BeginTransaction));
 
     [Fact]
     public void Fence_rows_are_locked_before_a_write_whose_commit_might_bypass_EF_Core() => AssertRule(
-        facts => IsLocked(facts) && facts is { Transaction: TransactionKind.Exposed or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
+        facts => facts.HasLocks && facts is { Transaction: TransactionKind.Exposed or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
             or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.MustRunFirst },
         steps => steps.HasFlag(FenceSteps.LockRow));
 
@@ -127,20 +109,20 @@ public sealed class CommandRulesTests
     public void Write_that_cannot_be_fenced_logs_a_warning()
     {
         AssertRule(
-            facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.MustRunFirst,
+            facts => facts.HasLocks && facts.Effect is SqlEffect.Unguardable or SqlEffect.MustRunFirst,
             steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
         AssertRule(
-            facts => IsLocked(facts) && facts.Effect.Writes(),
+            facts => facts.HasLocks && facts.Effect.Writes(),
             steps => (steps & (FenceSteps.DependOnLocks | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);
         AssertRule(
-            facts => facts is { IsInFencedDatabase: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(),
+            facts => facts is { HasLease: true, HasLocks: false } && facts.Effect.Writes(),
             steps => steps.HasFlag(FenceSteps.WarnOfSharedLock));
     }
 
     [Fact]
     public void Only_reads_under_an_unfenced_lease_are_tracked()
     {
-        AssertRule(facts => facts is { IsInFencedDatabase: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, TracksRead);
+        AssertRule(facts => facts is { HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, TracksRead);
         AssertRule(facts => facts.HasLocks || facts.Effect.Writes(), steps => !TracksRead(steps));
 
         static bool TracksRead(FenceSteps steps) => steps.HasFlag(FenceSteps.TrackRead);
@@ -159,10 +141,6 @@ public sealed class CommandRulesTests
     private static bool RecordsToken(FenceSteps steps) => (steps & (FenceSteps.RecordToken | FenceSteps.LockRow)) != FenceSteps.None;
 
     private static bool MayWrite(CommandFacts facts) => facts.Effect is SqlEffect.Write or SqlEffect.RawQuery or SqlEffect.RawWrite;
-
-    private static bool IsQuery(CommandFacts facts) => facts.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
-
-    private static bool IsLocked(CommandFacts facts) => facts is { HasLocks: true, IsInFencedDatabase: false };
 
     private static void AssertRule(Func<CommandFacts, bool> applies, Func<FenceSteps, bool> isSatisfied)
     {

@@ -1,3 +1,5 @@
+using Microsoft.EntityFrameworkCore.Storage;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 
 /// <summary>Tests <c>GuardAsync</c>, both on a context from the container and on one that is created with <c>new</c>.</summary>
@@ -8,7 +10,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [Fact]
     public async Task GuardAsync_reloads_entities_so_that_two_purchases_lose_no_update()
     {
-        ShopDb[] buyers = [DisposeAfterTest(Database.NewShop()), DisposeAfterTest(Database.NewShop())];
+        ShopDb[] buyers = [DisposeAfterTest(Database.NewFencedShop()), DisposeAfterTest(Database.NewFencedShop())];
 
         // Both contexts load the product before either has the lock.
         foreach (var db in buyers)
@@ -28,6 +30,51 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [Fact]
     public Task GuardAsync_throws_without_a_transaction() =>
         ShouldRejectAsync(() => Db.GuardAsync(Lease), "Call Database.BeginTransactionAsync() first");
+
+    [Fact]
+    public async Task GuardAsync_throws_for_a_context_without_the_fence()
+    {
+        await using var db = Database.NewShop();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+
+        await ShouldRejectAsync(() => db.GuardAsync(Lease), "Call UseFencing()");
+    }
+
+    [Fact]
+    public async Task Guard_of_a_lost_lease_prevents_a_commit_through_the_driver()
+    {
+        await using var locks = new InMemoryLockProvider();
+        await using var lease = await locks.Mutex(Lease.Name).AcquireAsync(TimeSpan.Zero);
+        await lease.ReleaseAsync();
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        await BuyInBulkAsync(Db);
+
+        await Should.ThrowAsync<LockLostException>(() => Db.GuardAsync(lease));
+
+        // The commit can either throw or commit nothing. The final stock verifies that it wrote nothing.
+        await Record.ExceptionAsync(() => transaction.GetDbTransaction().CommitAsync());
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task Lease_that_a_completed_request_has_guarded_is_still_rejected()
+    {
+        await FakeLease.New().RunWithFenceAsync(() => BuyInGuardedTransactionAsync(commits: true));
+        await BuyElsewhereAsync(Lease.Next);
+
+        await Should.ThrowAsync<LockLostException>(() => BuyInGuardedTransactionAsync(commits: true));
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task Guard_can_record_its_token_again_after_a_rollback()
+    {
+        await BuyInGuardedTransactionAsync(commits: false);
+        await BuyInGuardedTransactionAsync(commits: true);
+
+        await StockShouldBeAsync(99);
+    }
 
     [Theory]
     [MemberData(nameof(FromContainer))]
@@ -112,7 +159,16 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
         await StockShouldBeAsync(99);
     }
 
-    protected ShopDb GetContext(bool fromContainer) => fromContainer ? Db : DisposeAfterTest(Database.NewShop());
+    protected ShopDb GetContext(bool fromContainer) => fromContainer ? Db : DisposeAfterTest(Database.NewFencedShop());
+
+    private async Task BuyInGuardedTransactionAsync(bool commits)
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        await Db.GuardAsync(Lease);
+        await Lease.RunWithFenceAsync(() => BuyAsync(Db));
+        if (commits)
+            await transaction.CommitAsync();
+    }
 }
 
 [Tier.Unit]

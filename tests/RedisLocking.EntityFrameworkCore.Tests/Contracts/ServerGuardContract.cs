@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Transactions;
+using Npgsql;
 using RedisLocking.TestSupport;
 using IsolationLevel = System.Data.IsolationLevel;
 
@@ -158,7 +159,19 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
 }
 
 [Tier.System]
-public sealed class PostgreSqlGuardTests(Databases databases) : ServerGuardContract(databases, Provider.PostgreSql);
+public sealed class PostgreSqlGuardTests(Databases databases) : ServerGuardContract(databases, Provider.PostgreSql)
+{
+    [Fact]
+    public async Task Guard_fails_in_a_read_only_transaction()
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        await Db.Database.ExecuteSqlRawAsync("SET TRANSACTION READ ONLY");
+
+        var failure = await Should.ThrowAsync<PostgresException>(() => Db.GuardAsync(Lease));
+
+        failure.SqlState.ShouldBe(PostgresErrorCodes.ReadOnlySqlTransaction);
+    }
+}
 
 [Tier.System]
 public sealed class MySqlConnectorGuardTests(Databases databases) : ServerGuardContract(databases, Provider.MySqlConnector);

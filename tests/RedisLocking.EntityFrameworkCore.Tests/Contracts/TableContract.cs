@@ -44,7 +44,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     public async Task Migration_creates_the_same_tables_as_the_scripts_regardless_of_conventions()
     {
         var database = await databases.NewAsync(provider);
-        await using var migrated = new ConventionalDb(database.Options<ConventionalDb>().UseUpperSnakeCaseNamingConvention().Options);
+        await using var migrated = new ConventionalDb(database.Options<ConventionalDb>().UseUpperSnakeCaseNamingConvention().UseFencing().Options);
         await migrated.GetService<IRelationalDatabaseCreator>().CreateAsync();
         var model = migrated.GetService<IDesignTimeModel>().Model;
         var operations = migrated.GetService<IMigrationsModelDiffer>().GetDifferences(source: null, model.GetRelationalModel());
@@ -68,7 +68,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     [Fact]
     public async Task Missing_fence_table_error_includes_the_remedy()
     {
-        await using var db = new ScriptedDb((await databases.NewAsync(provider)).Options<ScriptedDb>().Options);
+        await using var db = new ScriptedDb((await databases.NewAsync(provider)).Options<ScriptedDb>().UseFencing().Options);
         await db.Database.EnsureCreatedAsync();
 
         (await Should.ThrowAsync<InvalidOperationException>(() => GuardAsync(db))).Message.ShouldContain("Add a migration to ScriptedDb");
@@ -84,7 +84,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     private async Task<ScriptedDb> CreateWithScriptsAsync()
     {
         var database = await databases.NewAsync(provider);
-        var db = new ScriptedDb(database.Options<ScriptedDb>().Options);
+        var db = new ScriptedDb(database.Options<ScriptedDb>().UseFencing().Options);
         await db.Database.EnsureCreatedAsync();
         await using var source = DbProviderFactories.GetFactory(db.Database.GetDbConnection())!.CreateDataSource(database.ConnectionString);
         await TestDatabase.ExecuteScalarAsync(db, new SqlFence(dialect: Dialect).CreateTableScript);

@@ -12,13 +12,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 [Tier.Unit]
 public sealed class LockProviderCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Fence_without_a_lock_provider_fails_at_startup(bool hasAutomaticFence)
+    [Fact]
+    public async Task Fence_without_a_lock_provider_fails_at_startup()
     {
         var builder = NewBuilder();
-        builder.AddFence<ShopDb>(options => options.GuardOwnTransactions = hasAutomaticFence);
+        builder.AddFence<ShopDb>();
 
         await ShouldRejectAsync(() => RunAsync(builder.Build()), "Call builder.AddRedisLocks()");
     }

@@ -234,7 +234,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
             .AddDbContext<ShopDb>(options => options.UseNpgsql().IgnoreManyProviders())
             .AddDbContext<ReportDb>(options => options.UseNpgsql(reports).IgnoreManyProviders());
 
-        Build(services).GetRequiredService<StartupChecks>().CheckAutomaticFences();
+        Build(services).GetRequiredService<StartupChecks>().CheckContexts();
 
         Log.CountEvent(LogEventIds.UnfencedContext).ShouldBe(expectedWarnings);
     }
@@ -261,15 +261,13 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public void RecordTokenOnAcquire_without_GuardOwnTransactions_throws()
+    public async Task Warning_about_other_connections_is_suppressed_for_the_fenced_context()
     {
-        var failure = Should.Throw<InvalidOperationException>(() => new ServiceCollection().AddFence<ShopDb>(options =>
-        {
-            options.GuardOwnTransactions = false;
-            options.RecordTokenOnAcquire = true;
-        }));
+        await CheckAsync(AddFencedContext<ShopDb>(NewServices(), options => options.SuppressStartupWarnings<ShopDb>()));
+        Log.CountEvent(LogEventIds.OtherConnections).ShouldBe(0);
 
-        failure.Message.ShouldContain("requires GuardOwnTransactions");
+        await CheckAsync(AddFencedContext<ShopDb>(NewServices(), options => options.SuppressStartupWarnings<ReportDb>()));
+        Log.CountEvent(LogEventIds.OtherConnections).ShouldBeGreaterThan(0);
     }
 
     [Theory]
@@ -296,7 +294,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     {
         var provider = Build(services);
         var checks = provider.GetRequiredService<StartupChecks>();
-        checks.CheckAutomaticFences();
+        checks.CheckContexts();
         await checks.CheckFenceTablesAsync(CancellationToken.None);
         return provider;
     }

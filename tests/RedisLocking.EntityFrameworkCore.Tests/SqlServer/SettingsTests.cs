@@ -78,7 +78,7 @@ public sealed class SettingsTests(Databases databases) : SqlServerShopTest(datab
 
     private async Task<ShopDb> OpenWithoutWaitingAsync()
     {
-        var db = DisposeAfterTest(Database.NewShop());
+        var db = DisposeAfterTest(Database.NewFencedShop());
         await db.Database.OpenConnectionAsync();
         await TestDatabase.ExecuteScalarAsync(db, Drivers.GetNoWaitSql(Provider.SqlServer));
         return db;

@@ -98,14 +98,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     protected Task BuyInSqlAsync(ShopDb db) => db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
 
     /// <summary>Simulates a purchase by another process.</summary>
-    protected async Task BuyElsewhereAsync(ILockLease lease)
-    {
-        await using var db = Database.NewShop();
-        await using var transaction = await db.Database.BeginTransactionAsync();
-        await db.GuardAsync(lease);
-        await BuyAsync(db);
-        await transaction.CommitAsync();
-    }
+    protected Task BuyElsewhereAsync(ILockLease lease) => Database.CommitElsewhereAsync(lease, BuyAsync);
 
     /// <summary>Asserts that every kind of write fails, as if the code had swallowed an exception and continued.</summary>
     protected async Task ShouldRejectWritesAsync(ShopDb db)

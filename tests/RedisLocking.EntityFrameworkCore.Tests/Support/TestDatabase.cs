@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
@@ -43,6 +44,21 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
 
     /// <summary>Creates a context with <c>new</c>, without any fencing configuration.</summary>
     public ShopDb NewShop() => new(Options<ShopDb>().Options);
+
+    /// <summary>Creates a context with <c>new</c> that has only <c>UseFencing</c>.</summary>
+    public ShopDb NewFencedShop() => new(Options<ShopDb>().UseFencing().Options);
+
+    /// <summary>Commits work in a guarded transaction of another process, which doesn't see the leases of the caller.</summary>
+    public Task CommitElsewhereAsync(ILockLease lease, Func<ShopDb, Task>? work = null) => SeparateAsyncFlow.RunAsync(async () =>
+    {
+        await using var db = NewFencedShop();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await db.GuardAsync(lease);
+        if (work is not null)
+            await work(db);
+        await transaction.CommitAsync();
+        return lease;
+    });
 
     /// <summary>Terminates the connection of a context from outside, as a database restart would. On SQLite, the connection is only closed.</summary>
     public async Task BreakConnectionAsync(DbContext context)

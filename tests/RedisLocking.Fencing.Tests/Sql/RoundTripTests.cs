@@ -23,7 +23,7 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
             1, // SqlFence with three locks and an idle limit
             1, // GuardAsync in EF Core
             3, // [Fenced]
-            3, // GuardOwnTransactions with an application-managed transaction
+            3, // [Locked] with an application-managed transaction
             0, // A query and a save without a transaction, which carry the statements of the fence
             0, // The same under three locks
             11, // Ten FromSql reads

@@ -5,12 +5,6 @@ namespace RedisLocking.Core.Requests.Transactions;
 /// <summary>Defines the log events about the transactions of a request. The IDs are stable, because alerts can depend on them.</summary>
 internal static partial class TransactionLog
 {
-    [LoggerMessage(100, LogLevel.Warning,
-        "The lock of {Request} is released while {Transaction} is still open, so the next holder might not see its writes. Acquire the lock "
-        + "outside of the transaction, or use AddFence<TContext>() with GuardOwnTransactions, which holds the lock until the commit",
-        EventName = "LockEndsBeforeCommit")]
-    public static partial void LockReleasedBeforeCommit(ILogger logger, string request, string transaction);
-
     [LoggerMessage(108, LogLevel.Error, "A callback that ran after the commit of {Request} has failed. The request is committed, and the callback is not retried")]
     public static partial void WorkAfterCommitFailed(this ILogger logger, string? request, Exception failure);
 

@@ -59,11 +59,9 @@ internal sealed class BatchRunner(TestDatabase database)
         if (lease is null)
             return 0;
 
-        await using var db = database.NewShop();
-        await using var transaction = await db.Database.BeginTransactionAsync();
-        await db.GuardAsync(lease);
-        var count = await db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock + {CompetitorAmount} WHERE id = {item.ProductId}");
-        await transaction.CommitAsync();
+        var count = 0;
+        await database.CommitElsewhereAsync(lease, async db =>
+            count = await db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock + {CompetitorAmount} WHERE id = {item.ProductId}"));
         return count;
     }
 }

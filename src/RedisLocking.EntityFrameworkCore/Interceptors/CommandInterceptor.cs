@@ -7,18 +7,40 @@ using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Commits;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Fence;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Reloading;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Notifies the <see cref="ContextFence"/> of a context before and after each command, so that it can record and check the fencing tokens.</summary>
-internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
+/// <summary>Reports the commands of a context to its <see cref="ContextState"/>, so that it can record and check the fencing tokens.</summary>
+internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandInterceptor
 {
+    // EF Core calls this method for every kind of command, before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
         // A command without a context, such as one from a HiLo value generator, is about to open the connection. Don't attribute that to the application.
         if (eventData is { Context: null, Connection.State: ConnectionState.Closed })
             ConnectionOpenTracker.ExpectWithoutContext(eventData.Connection);
+
+        var hasRawSql = QueryTags.Remove(result, QueryTags.RawSql);
+        var ignoresFilters = QueryTags.Remove(result, QueryTags.IgnoresFilters);
+        var filteredIncludes = QueryTags.RemoveFilteredIncludes(result);
+        if (ContextState.From(eventData.Context) is not { } state)
+            return result;
+
+        var source = eventData.CommandSource;
+        state.OnCommandCreated(hasRawSql);
+        foreach (var collection in filteredIncludes)
+            state.History.OnFilteredInclude(collection);
+
+        // A migration doesn't register the context with the request, because it might be the one that creates the fence table.
+        if (source != CommandSource.Migrations)
+            state.Requests.RegisterUse();
+
+        ContextGuard.ThrowIfBypassedBy(result, source, state);
+        if (source is not (CommandSource.Migrations or CommandSource.Scaffolding))
+            state.History.OnCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
     }
 
@@ -51,12 +73,12 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
 
     public DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
     {
-        var fence = FindFence(eventData.Context);
-        fence?.Hidden.OnReaderOpened(command, result);
+        var state = ContextState.Find(eventData.Context);
+        state?.TransactionTracker.FindHidden(command)?.OnReaderOpened(result);
 
         // The later statements of a large save run while its results are read.
         if (eventData.CommandSource != CommandSource.SaveChanges)
-            fence?.Commands.StopWatching();
+            state?.Commands.StopWatching();
         return result;
     }
 
@@ -84,13 +106,22 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     public ValueTask<InterceptionResult> DataReaderClosingAsync(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
         WaitAsync(CloseReaderAndCommitAsync(command, eventData), result);
 
+    public InterceptionResult DataReaderDisposing(DbCommand command, DataReaderDisposingEventData eventData, InterceptionResult result)
+    {
+        ContextState.Find(eventData.Context)?.ExistingHistory?.OnResultsRead(eventData.CommandId);
+        return result;
+    }
+
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
 
     public async Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
     {
         // EF Core also calls this method if the fence's own statements before the command have failed.
-        var fence = FindFence(eventData.Context);
-        var rejection = fence?.Commands.ExplainFailure(command, eventData.Exception);
+        if (ContextState.Find(eventData.Context) is not { } state)
+            return;
+
+        FindGuarded(state, command)?.OnError();
+        var rejection = state.Commands.ExplainFailure(command, eventData.Exception);
         await AfterCommandAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
         if (rejection is null)
             return;
@@ -108,38 +139,43 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     /// <inheritdoc cref="CommandFence.BeforeCommandAsync"/>
     private static Task<CombinedCommand?> BeforeCommandAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
-        var fenced = FencedContext.From(eventData.Context);
-        var isSkipped = fenced is null || fenced.Fence.Commands.TrySkip(eventData.CommandSource);
-        return isSkipped ? Task.FromResult<CombinedCommand?>(null) : FenceCommandAsync(fenced!, command, eventData, cancellationToken);
+        var state = ContextState.From(eventData.Context);
+        var isSkipped = state is null || state.Commands.TrySkip(eventData.CommandSource);
+        return isSkipped ? Task.FromResult<CombinedCommand?>(null) : FenceCommandAsync(state!, command, eventData, cancellationToken);
     }
 
     private static async Task<CombinedCommand?> FenceCommandAsync(
-        FencedContext fenced, DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+        ContextState state, DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
-        var state = fenced.State;
-        var commands = fenced.Fence.Commands;
-        var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql);
-        var (facts, locks) = await commands.PrepareAsync(command, initialFacts, state.IsExposed, eventData.IsAsync).ConfigureAwait(false);
-        var writer = facts.HasLocks ? fenced.FindOtherWriter() : null;
-        var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null, IsReload = state.IsRefreshing });
+        var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql)
+        {
+            IsGuarded = FindGuarded(state, command) is not null,
+            IsReload = state.ExistingHistory is { Refresh.IsRunning: true },
+        };
+        var (facts, locks) = await state.Commands.PrepareAsync(command, initialFacts, state.IsExposed, eventData.IsAsync).ConfigureAwait(false);
+        var writer = facts.HasLocks ? state.FindOtherWriter() : null;
+        var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.DeferToOtherWriter))
             writer!.Requests.RegisterUse();
 
         try
         {
-            var sent = await commands.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
+            var sent = await state.Commands.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
 
             // If a combined command has failed, its exception keeps EF Core from calling the later interceptors.
             if (sent is not null)
-                RequestWrites.Current?.ReportToCommand(fenced.Context, eventData.CommandId, static observed => observed.OnSending(isCanceled: false));
+                RequestWrites.Current?.ReportToCommand(state.Context, eventData.CommandId, static observed => observed.OnSending(isCanceled: false));
             return sent;
         }
         catch (LockLostException rejection) when (eventData.CommandSource == CommandSource.SaveChanges)
         {
-            UnwrapWhenSaveFails(fenced.Context, rejection);
+            UnwrapWhenSaveFails(state.Context, rejection);
             throw;
         }
     }
+
+    private static GuardedTransaction? FindGuarded(ContextState state, DbCommand command) =>
+        state.Guarded ?? FencedHandlers.FindJoined(state.Context, command.Transaction);
 
     // EF Core wraps the rejection in a DbUpdateException, which handlers often treat as a duplicate key. Throwing from the event replaces that exception.
     private static void UnwrapWhenSaveFails(DbContext context, LockException rejection)
@@ -156,20 +192,17 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
 
     private static Task AfterCommandAsync(DbCommand command, DbContext? context, bool hasFailed = false)
     {
-        var fence = FindFence(context);
-        fence?.Commands.StopWatching();
-        if (fence is null || !fence.Hidden.IsOpenFor(command))
-            return Task.CompletedTask;
-
-        return fence.Hidden.EndAsync(hasFailed);
+        var state = ContextState.Find(context);
+        state?.Commands.StopWatching();
+        return state?.TransactionTracker.FindHidden(command) is null ? Task.CompletedTask : state.Hidden.EndAsync(hasFailed);
     }
 
     // The reader must be closed before the commit. EF Core closes it again, which has no effect.
     private static async Task CloseReaderAndCommitAsync(DbCommand command, DataReaderClosingEventData eventData)
     {
-        var fence = FindFence(eventData.Context);
-        fence?.Commands.StopWatching();
-        if (command.Transaction is null || fence is null || !fence.Hidden.IsOpenFor(command))
+        var state = ContextState.Find(eventData.Context);
+        state?.Commands.StopWatching();
+        if (command.Transaction is null || state?.TransactionTracker.FindHidden(command) is null)
             return;
 
         var hasFailed = true;
@@ -180,7 +213,7 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         }
         finally
         {
-            await fence.Hidden.EndAsync(hasFailed).ConfigureAwait(false);
+            await state.Hidden.EndAsync(hasFailed).ConfigureAwait(false);
         }
     }
 }

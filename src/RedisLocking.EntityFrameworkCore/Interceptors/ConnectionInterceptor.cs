@@ -5,17 +5,16 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.Fence;
 using RedisLocking.EntityFrameworkCore.Tokens;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Reports to the <see cref="ContextFence"/> of a context when its connection opens, and whether EF Core or the application opened it.</summary>
+/// <summary>Reports to the <see cref="ContextState"/> of a context when its connection opens, and whether EF Core or the application opened it.</summary>
 /// <remarks>
 /// If the application opens the connection, the tokens are recorded then, because it can read without EF Core. On SQL Server, that is possible only if it
 /// opens the connection through EF Core.
 /// </remarks>
-internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
+internal sealed class ConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
 {
     // Libraries such as Dapper open the connection without EF Core, which can only be detected through the StateChange event. The context owns the
     // connection, so the event handler doesn't need to be removed.
@@ -34,16 +33,16 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     // The synchronous and asynchronous methods share no code, because a thread-bound scope must be suppressed and restored on its own thread.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
-        if (FindOwner(eventData.Context, connection) is not { Fence: var fence, State: var state })
+        if (FindOwner(eventData.Context, connection) is not { } state)
             return result;
 
-        if (MustRecordBeforeScope(fence))
+        if (MustRecordBeforeScope(state))
         {
             using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             state.Connection.Open();
             try
             {
-                fence.Recorder.RecordBeforeTransactionAsync(CancellationToken.None).GetAwaiter().GetResult();
+                state.Recorder.RecordBeforeTransactionAsync(CancellationToken.None).GetAwaiter().GetResult();
             }
             finally
             {
@@ -52,23 +51,23 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             }
         }
 
-        fence.OpenTracker.OnOpeningThroughEF();
+        state.OpenTracker.OnOpeningThroughEF();
         return result;
     }
 
     public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
         DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
     {
-        if (FindOwner(eventData.Context, connection) is not { Fence: var fence, State: var state })
+        if (FindOwner(eventData.Context, connection) is not { } state)
             return result;
 
-        if (MustRecordBeforeScope(fence))
+        if (MustRecordBeforeScope(state))
         {
             using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                await fence.Recorder.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+                await state.Recorder.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -77,7 +76,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             }
         }
 
-        fence.OpenTracker.OnOpeningThroughEF();
+        state.OpenTracker.OnOpeningThroughEF();
         return result;
     }
 
@@ -85,7 +84,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
 
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
-        FindOwner(eventData.Context, connection) is { } fenced ? AfterOpenAsync(fenced, cancellationToken) : Task.CompletedTask;
+        FindOwner(eventData.Context, connection) is { } state ? AfterOpenAsync(state, cancellationToken) : Task.CompletedTask;
 
     public InterceptionResult ConnectionClosing(DbConnection connection, ConnectionEventData eventData, InterceptionResult result) =>
         Wait(BeforeCloseAsync(eventData.Context), result);
@@ -103,7 +102,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     }
 
     public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) =>
-        FindFence(eventData.Context)?.OpenTracker.OnOpeningEnded();
+        ContextState.From(eventData.Context)?.OpenTracker.OnOpeningEnded();
 
     public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -116,8 +115,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         if (newState == ConnectionState.Open)
         {
             // If EF Core is opening the connection, ConnectionOpened is called next and does this work.
-            if (FindOwner(context, connection) is { Fence.OpenTracker.IsOpeningThroughEF: false } fenced)
-                AfterOpenAsync(fenced, CancellationToken.None).GetAwaiter().GetResult();
+            if (FindOwner(context, connection) is { OpenTracker.IsOpeningThroughEF: false } state)
+                AfterOpenAsync(state, CancellationToken.None).GetAwaiter().GetResult();
         }
         else if (newState == ConnectionState.Closed)
         {
@@ -126,27 +125,26 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     }
 
     // A provider can open additional connections for a context, for example to create the database. Those are ignored.
-    private static FencedContext? FindOwner(DbContext? context, DbConnection connection) =>
-        FencedContext.From(context) is { } fenced && fenced.State.Connection.DbConnection == connection ? fenced : null;
+    private static ContextState? FindOwner(DbContext? context, DbConnection connection) =>
+        ContextState.From(context) is { } state && state.Connection.DbConnection == connection ? state : null;
 
-    private static bool MustRecordBeforeScope(ContextFence fence) =>
-        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.Recorder.CanRecordBeforeScope(scope);
+    private static bool MustRecordBeforeScope(ContextState state) =>
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && state.Recorder.CanRecordBeforeScope(scope);
 
-    private static async Task AfterOpenAsync(FencedContext fenced, CancellationToken cancellationToken)
+    private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
-        var fence = fenced.Fence;
-        var openTracker = fence.OpenTracker;
+        var openTracker = state.OpenTracker;
         try
         {
-            fence.Checker.Schema.OnConnectionOpened();
-            openTracker.OnOpened(fenced.State.Connection.DbConnection);
+            state.Checker.KnownRows.OnConnectionOpened();
+            openTracker.OnOpened(state.Connection.DbConnection);
             if (!openTracker.IsOpenedByApplication || RunningRequest.Innermost is null)
                 return;
 
-            fenced.State.Requests.RegisterUse();
-            var isDeferred = fenced.TryDeferToOtherWriter();
+            state.Requests.RegisterUse();
+            var isDeferred = state.TryDeferToOtherWriter();
             if (!isDeferred)
-                await fence.Recorder.RecordForApplicationAsync(cancellationToken).ConfigureAwait(false);
+                await state.Recorder.RecordForApplicationAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -154,15 +152,15 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         }
     }
 
-    private static Task? BeforeCloseAsync(DbContext? context) => FencedContext.Find(context)?.Fence.Checker.BeforeConnectionClosesAsync().AsTask();
+    private static Task? BeforeCloseAsync(DbContext? context) => ContextState.Find(context)?.Checker.BeforeConnectionClosesAsync().AsTask();
 
     private static void AfterClose(DbContext? context)
     {
-        if (FencedContext.Find(context)?.Fence is not { } fence)
+        if (ContextState.Find(context) is not { } state)
             return;
 
         var lockedRequest = RunningRequest.Find(static request => HeldLock.From(request).Count > 0);
-        fence.WarnOfOpenConnection(lockedRequest);
-        fence.OpenTracker.OnClosed();
+        state.WarnOfOpenConnection(lockedRequest);
+        state.OpenTracker.OnClosed();
     }
 }
