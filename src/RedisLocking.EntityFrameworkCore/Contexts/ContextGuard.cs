@@ -27,7 +27,7 @@ internal static class ContextGuard
         try
         {
             var isFirstGuard = guarded.FirstLease is null;
-            await state.WithOpenConnectionAsync(token => state.Transactions.GuardAsync(lease, token), cancellationToken).ConfigureAwait(false);
+            await state.WithOpenConnectionAsync(CheckTokensAsync, cancellationToken).ConfigureAwait(false);
             guarded.History.OnGuarded();
             await SavePendingChangesAsync(guarded, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             guarded.OnGuarded(lease);
@@ -40,6 +40,8 @@ internal static class ContextGuard
             guarded.Scope?.Rollback();
             throw;
         }
+
+        Task CheckTokensAsync(CancellationToken token) => state.Transactions.GuardAsync(lease, state.IsExposed, token);
     }
 
     /// <summary>Saves the changes that were made under a previous lock of the transaction, because a reload would discard them.</summary>

@@ -28,7 +28,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     /// <summary>Checks the tokens of a lease, and locks their rows until the current transaction ends. The connection must be open.</summary>
     /// <remarks>After any failure, the transaction can commit nothing, even without EF Core.</remarks>
     /// <exception cref="LockLostException">The lease is lost, or a newer holder has recorded its token.</exception>
-    public async Task GuardAsync(ILockLease lease, CancellationToken cancellationToken)
+    public async Task GuardAsync(ILockLease lease, bool isExposed, CancellationToken cancellationToken)
     {
         FencedTransaction session = connection.CurrentTransaction is { } current
             ? SqlFence.RequireOpen(current.GetDbTransaction(), lease.Name)
@@ -36,6 +36,10 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
         var transaction = transactions.GetCurrent()!;
         var locks = HeldLock.ForGuard(lease);
         transactions.DependOn(transaction, locks);
+
+        // The application might have released the row locks of a previous guard through the driver.
+        if (isExposed)
+            checker.KnownRows.Clear();
         try
         {
             lease.ThrowIfLost();

@@ -50,7 +50,10 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         {
             var state = check.LocksRows ? check.RequiredState : RowState.Locked;
             await checker.PauseProtection.BeforeLockingAsync(transaction, check, pending, cancellationToken).ConfigureAwait(false);
-            pending = await VerifyAsync(pending, state, cancellationToken).ConfigureAwait(false);
+
+            // A guard always writes its rows. Verifying them would only lock them at SERIALIZABLE, which doesn't make an older snapshot fail.
+            if (check is not { IsGuard: true, RequiredState: RowState.Updated })
+                pending = await VerifyAsync(pending, state, cancellationToken).ConfigureAwait(false);
         }
 
         pending = await ExcludeSupersededAsync(pending, cancellationToken).ConfigureAwait(false);
@@ -160,7 +163,9 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             locks = locks.Except([superseded]);
         }
 
-        foreach (var held in locks)
+        // If a guard has only written a token again, a rollback of its transaction doesn't remove that token.
+        var added = check.IsGuard ? locks.FindAll(held => !Rows.GetLeaseState(held).IsRecorded || WasRolledBack(held)) : locks;
+        foreach (var held in added)
         {
             if (readWithoutToken.Contains(held))
                 held.OnUnprotectedRead();

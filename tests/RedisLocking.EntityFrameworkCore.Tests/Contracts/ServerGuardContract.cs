@@ -162,6 +162,23 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
 public sealed class PostgreSqlGuardTests(Databases databases) : ServerGuardContract(databases, Provider.PostgreSql)
 {
     [Fact]
+    public async Task Guard_of_a_recorded_token_at_SERIALIZABLE_makes_an_older_snapshot_fail()
+    {
+        await BuyElsewhereAsync(Lease);
+        await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+        await Db.Products.FindAsync(Id);
+        await using var previous = Database.NewFencedShop();
+        await previous.Database.BeginTransactionAsync(IsolationLevel.Serializable);
+        await previous.GuardAsync(Lease);
+        await BuyAsync(previous);
+        await previous.Database.CommitTransactionAsync();
+
+        var failure = await Should.ThrowAsync<PostgresException>(() => Db.GuardAsync(Lease.Next));
+
+        failure.SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
+    }
+
+    [Fact]
     public async Task Guard_fails_in_a_read_only_transaction()
     {
         await using var transaction = await Db.Database.BeginTransactionAsync();

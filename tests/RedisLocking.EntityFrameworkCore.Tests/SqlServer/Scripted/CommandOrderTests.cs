@@ -65,7 +65,7 @@ public sealed class CommandOrderTests : ScriptedTest
 
         await RunFencedAsync(ReadAndSaveAsync);
 
-        Endpoint.Steps.ShouldBe("record begin check read savepoint write probe commit");
+        Endpoint.Steps.ShouldBe("record begin record read savepoint write probe commit");
     }
 
     // A scope can become a distributed transaction, which doesn't support savepoints.
