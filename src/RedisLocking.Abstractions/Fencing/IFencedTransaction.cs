@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace RedisLocking;
 
 /// <summary>
 /// Represents the open database transaction of an <see cref="IFencedWork"/>. The transaction is fenced: it uses fencing tokens to reject the
 /// writes of an outdated lock holder. If one of its methods throws, the transaction isn't committed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFencedTransaction
+internal interface IFencedTransaction
 {
     /// <summary>
     /// Verifies that no newer holder of the lock has written to the database. Subsequent reads see the data that previous holders committed.

@@ -1,10 +1,8 @@
-using System.ComponentModel;
-
 namespace RedisLocking;
 
 /// <summary>
 /// Represents an attribute, such as <c>[Fenced&lt;ShopDb&gt;]</c>, that runs the handler of an endpoint or message in a fenced transaction: a
-/// database transaction that uses fencing tokens to reject the writes of an outdated lock holder. Database packages implement this interface, and
+/// database transaction that uses fencing tokens to reject the writes of an outdated lock holder. The EF Core package implements this interface, and
 /// the framework integrations, such as those for ASP.NET Core and MediatR, call it.
 /// </summary>
 /// <remarks>
@@ -20,8 +18,7 @@ namespace RedisLocking;
 /// <see cref="System.Data.Common.DbException"/>, <see cref="TimeoutException"/> or <see cref="System.Net.Sockets.SocketException"/>.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFencedWork
+internal interface IFencedWork
 {
     /// <summary>Verifies at startup that the application has registered the services that the transaction requires.</summary>
     /// <param name="services">The services of the application.</param>

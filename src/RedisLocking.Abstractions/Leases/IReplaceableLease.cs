@@ -4,7 +4,7 @@ namespace RedisLocking;
 /// Represents a lease that its holder can replace by upgrading, downgrading or detaching it. A replaced lease is no longer valid, but it
 /// isn't lost. Code that runs work under a lease uses this interface to track the lock across these changes.
 /// </summary>
-public interface IReplaceableLease
+internal interface IReplaceableLease
 {
     /// <summary>Gets a value indicating whether the holder has replaced this lease, or one of its parts.</summary>
     bool IsReplaced { get; }

@@ -32,8 +32,8 @@ public interface IMessageLocks
     Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Acquires the locks that the message specifies, runs the work, and releases the locks. This overload also supports a message that has an
-    /// <see cref="IFencedWork"/> attribute. Its work runs in a fenced transaction, which is committed unless the work throws.
+    /// Acquires the locks that the message specifies, runs the work, and releases the locks. This overload also supports a message that has the
+    /// <c>[Fenced]</c> attribute. Its work runs in a fenced transaction, which is committed unless the work throws.
     /// </summary>
     /// <param name="message">The message. Its runtime type has a <see cref="LockedAttribute"/> or implements <see cref="ILockedMessage"/>.</param>
     /// <param name="scope">The scoped service provider that the handler uses.</param>

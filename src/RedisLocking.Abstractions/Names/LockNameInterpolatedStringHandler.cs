@@ -2,8 +2,8 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
-using RedisLocking.Core.Unions;
 using RedisLocking.Names;
+using RedisLocking.Unions;
 
 namespace RedisLocking;
 

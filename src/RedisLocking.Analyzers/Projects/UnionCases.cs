@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace RedisLocking.Analyzers.Projects;
 
-/// <summary>Replaces a union with its cases, as <c>UnionTypes</c> in RedisLocking.Core does at run time.</summary>
+/// <summary>Replaces a union with its cases, as <c>UnionTypes</c> in RedisLocking.Abstractions does at run time.</summary>
 internal static class UnionCases
 {
     /// <summary>Returns the cases of a union and of its nested unions, or otherwise the type itself. The types aren't <see cref="Nullable"/>.</summary>

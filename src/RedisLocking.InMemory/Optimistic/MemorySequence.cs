@@ -1,5 +1,3 @@
-using RedisLocking.Core.Optimistic;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>Represents a sequence of an <see cref="InMemoryVersionedStore"/>.</summary>

@@ -1,5 +1,3 @@
-using RedisLocking.Core.Optimistic;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>Represents the next numbers and the stored ranges of all sequences. Guarded by the store's gate.</summary>

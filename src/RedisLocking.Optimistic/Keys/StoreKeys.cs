@@ -1,6 +1,5 @@
 using System.Text;
 using RedisLocking.Connections;
-using RedisLocking.Core.Optimistic;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Keys;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Keys;
 

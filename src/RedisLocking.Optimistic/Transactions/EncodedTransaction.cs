@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using RedisLocking.Core.Optimistic;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Optimistic.Calls;

@@ -1,4 +1,3 @@
-using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Optimistic.Sequences;

@@ -1,5 +1,4 @@
 using System.Security.Claims;
-using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Core.Unions;
+using RedisLocking.Unions;
 
 namespace RedisLocking.Abstractions.Tests.Unions;
 

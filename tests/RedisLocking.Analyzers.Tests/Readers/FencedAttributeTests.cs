@@ -8,14 +8,10 @@ public sealed class FencedAttributeTests
     private const string Fenced = "{|RL0009:Fenced<int>|}";
     private const string GuardAdvice = "apply it to the endpoint or the request, or guard a transaction in the method";
 
+    // Replaces the attribute of the EF Core package. The analyzer identifies the internal interface by its name.
     internal const string Attribute = """
-        public sealed class FencedAttribute<T> : Attribute, IFencedWork
-        {
-            public void CheckSetUp(IServiceProvider services) { }
-            public void CheckAnswerStore(IServiceProvider services, IAnswerStore responseStore) { }
-            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) =>
-                throw new NotSupportedException();
-        }
+        public sealed class FencedAttribute<T> : Attribute, RedisLocking.IFencedWork;
+        namespace RedisLocking { interface IFencedWork; }
         """;
 
     [Theory]

@@ -9,7 +9,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     private readonly Stack<IAsyncDisposable> _disposables = [];
 
-    protected static IFencedWork Fenced { get; } = new FencedAttribute<ShopDb>();
+    private protected static IFencedWork Fenced { get; } = new FencedAttribute<ShopDb>();
 
     protected Databases Databases => databases;
 
@@ -76,7 +76,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     }
 
     /// <summary>Guards the transaction, calls the handler, and commits, as an adapter would.</summary>
-    protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>
+    private protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>
         Fenced.RunAsync(scope ?? Scope, async transaction =>
         {
             await transaction.GuardAsync(lease ?? Lease);

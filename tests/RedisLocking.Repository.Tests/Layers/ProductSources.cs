@@ -30,7 +30,7 @@ internal static class ProductSources
             .. RepositoryFiles.Find("src/RedisLocking.Core/Requests/Policies", "Placeholder*.cs"),
             $"{AbstractionsFolder}Policies/AttributePlaces.cs",
             "src/RedisLocking.Core/Text/Spelling.cs",
-            "src/RedisLocking.Core/Unions/UnionTypes.cs",
+            $"{AbstractionsFolder}Unions/UnionTypes.cs",
         ];
         foreach (var file in linkedFiles)
             files.Add($"Linked/{Path.GetFileName(file)}", RepositoryFiles.Read(file));

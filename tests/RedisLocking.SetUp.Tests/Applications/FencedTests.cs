@@ -8,22 +8,12 @@ public sealed class FencedTests
 {
     private const string Declaration = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints | AttributePlaces.MediatRRequests)]";
 
-    private const string Attribute = """
-        public sealed class FencedAttribute<T> : Attribute, IFencedWork
-        {
-            public void CheckSetUp(IServiceProvider services) { }
-            public void CheckAnswerStore(IServiceProvider services, IAnswerStore responseStore) { }
-            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) =>
-                throw new NotSupportedException();
-        }
-        """;
-
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
     public async Task Startup_fails_for_a_fenced_endpoint_without_the_adapter(string? omittedPackage)
     {
-        var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
+        var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<Microsoft.EntityFrameworkCore.DbContext>] () => Work.Run());""")
         {
             Provider = Application.OnlyProvider,
             Directives = Declaration,
@@ -44,8 +34,8 @@ public sealed class FencedTests
         new Application(
             ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())",
             """app.MapPost("/", (ISender sender) => sender.Send(new Pay()));""",
-            Attribute + """
-                [Locked("a"), Fenced<int>] public record Pay : IRequest;
+            """
+                [Locked("a"), Fenced<Microsoft.EntityFrameworkCore.DbContext>] public record Pay : IRequest;
                 public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
                 """)
         { Provider = Application.OnlyProvider, Directives = $"using MediatR; {Declaration}" }

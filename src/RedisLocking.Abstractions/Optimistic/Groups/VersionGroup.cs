@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using RedisLocking.Core.Optimistic;
 using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;

@@ -1,5 +1,3 @@
-using RedisLocking.Core.Optimistic;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>

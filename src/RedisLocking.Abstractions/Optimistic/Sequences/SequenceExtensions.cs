@@ -1,5 +1,3 @@
-using RedisLocking.Core.Optimistic;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>Provides extension methods for <see cref="ISequence"/>.</summary>

@@ -1,5 +1,3 @@
-using RedisLocking.Core.Optimistic;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>Represents a pending write that a transaction sends to the store when it commits.</summary>

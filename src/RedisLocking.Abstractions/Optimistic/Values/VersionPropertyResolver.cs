@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
-using RedisLocking.Core.Unions;
+using RedisLocking.Unions;
 
 namespace RedisLocking.Optimistic;
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Core.Requests.Policies;
-using RedisLocking.Core.Unions;
+using RedisLocking.Unions;
 
 namespace RedisLocking.AspNetCore.Values;
 

@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using RedisLocking.Core.Unions;
+using RedisLocking.Unions;
 
 namespace RedisLocking.Core.Requests.Messages;
 

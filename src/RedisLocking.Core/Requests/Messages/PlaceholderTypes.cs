@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using RedisLocking.Core.Requests.Policies;
-using RedisLocking.Core.Unions;
+using RedisLocking.Unions;
 
 namespace RedisLocking.Core.Requests.Messages;
 

@@ -1,7 +1,6 @@
 using System.Text;
-using RedisLocking.Optimistic;
 
-namespace RedisLocking.Core.Optimistic;
+namespace RedisLocking.Optimistic;
 
 /// <summary>Defines the rules for keys that all stores share.</summary>
 internal static class EntryNames

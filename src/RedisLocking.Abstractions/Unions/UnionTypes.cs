@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace RedisLocking.Core.Unions;
+namespace RedisLocking.Unions;
 
 /// <summary>
 /// Recognizes C# union types, and replaces a union with its case. It follows the rules of the compiler, so it also supports a handwritten type with

@@ -1,7 +1,6 @@
 using System.Globalization;
-using RedisLocking.Optimistic;
 
-namespace RedisLocking.Core.Optimistic;
+namespace RedisLocking.Optimistic;
 
 /// <summary>Defines the rules for sequences that all stores share.</summary>
 internal static class SequenceSteps
