@@ -53,10 +53,10 @@ internal sealed class SaveInterceptor : FenceInterceptor, ISaveChangesIntercepto
         return Task.CompletedTask;
     }
 
-    private static Task? BeforeSaveAsync(DbContext? context, CancellationToken cancellationToken)
+    private static Task BeforeSaveAsync(DbContext? context, CancellationToken cancellationToken)
     {
         if (ContextState.From(context) is not { } state)
-            return null;
+            return Task.CompletedTask;
 
         // Reject the save here. If its command were rejected instead, EF Core would throw a DbUpdateException, which handlers often treat as a duplicate key.
         var isOtherContext = FencedHandlers.IsAnyRunning && state.Guarded is not { HasHandler: true };
