@@ -52,7 +52,7 @@ public sealed class ProjectReferenceTests
         ProjectFile.ReadAll("src")
             .Where(project => project.GetItems("Compile").Any(file => file.Attribute("Include") is not null))
             .Select(project => project.Name)
-            .ShouldBe(["RedisLocking.Abstractions", "RedisLocking.Analyzers"]);
+            .ShouldBe(["RedisLocking.Analyzers"]);
 
     // Any additional dependency would also be added to every adapter.
     [Fact]
