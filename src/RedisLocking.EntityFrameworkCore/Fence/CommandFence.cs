@@ -165,13 +165,21 @@ internal sealed class CommandFence(
         if (steps.HasFlag(FenceSteps.BeginTransaction))
             transaction = await hidden.BeginAsync(command, combined, effect, steps, locks, cancellationToken).ConfigureAwait(false);
         else if (steps.HasFlag(FenceSteps.RecordToken))
-            await checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect, combined), cancellationToken).ConfigureAwait(false);
+            await CheckAsync(locks, RowCheck.Record(transaction, effect, combined), steps, cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.LockRow))
-            await checker.EnsureRowStateAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), steps, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Write && transaction is { IsHidden: false })
             await checker.PauseProtection.BeforeWriteAsync(transaction, cancellationToken).ConfigureAwait(false);
         return transaction;
+    }
+
+    private Task<CheckResult> CheckAsync(LockSet locks, RowCheck check, FenceSteps steps, CancellationToken cancellationToken)
+    {
+        // After a setting, it's unknown which fence table the transaction uses, so all rows are checked again.
+        if (steps.HasFlag(FenceSteps.SkipLockedRows) && check.Transaction is { CanUseFenceTable: true } transaction)
+            locks = locks.FindAll(held => !transaction.HasLockedRow(held));
+        return checker.EnsureRowStateAsync(locks, check, cancellationToken);
     }
 
     private void OnCommand(LockSet locks, CommandSource source)

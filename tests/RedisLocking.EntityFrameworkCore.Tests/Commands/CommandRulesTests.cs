@@ -44,12 +44,16 @@ public sealed class CommandRulesTests
         steps => (steps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
-    public void Guarded_transaction_has_the_same_steps_as_any_other_except_that_it_is_never_restarted() =>
-        AllCommands
-            .Where(command => command.Facts.IsGuarded)
-            .Where(command => command.Steps != (CommandRules.Decide(command.Facts with { IsGuarded = false }) & ~FenceSteps.RestartTransaction))
-            .Take(3)
-            .ShouldBeEmpty();
+    public void Guarded_transaction_differs_only_in_keeping_its_row_locks_and_in_never_being_restarted()
+    {
+        var differences = from command in AllCommands
+                          where command.Facts.IsGuarded
+                          select command.Steps ^ CommandRules.Decide(command.Facts with { IsGuarded = false });
+
+        differences.Aggregate((all, next) => all | next).ShouldBe(FenceSteps.SkipLockedRows | FenceSteps.RestartTransaction);
+        AssertRule(facts => facts.IsGuarded, steps => !steps.HasFlag(FenceSteps.RestartTransaction));
+        AssertRule(facts => !facts.IsGuarded, steps => !steps.HasFlag(FenceSteps.SkipLockedRows));
+    }
 
     [Fact]
     public void No_token_is_recorded_for_a_setting() =>
