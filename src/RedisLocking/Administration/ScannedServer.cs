@@ -116,6 +116,9 @@ internal sealed partial class ScannedServer
 
     private Task<RedisResult> SendAsync(string command, ICollection<object> arguments)
     {
+        if (ReplicaGuard.FindRejection(_database.Multiplexer) is { } rejection)
+            return Task.FromException<RedisResult>(rejection);
+
         // The client sends SCAN to a specific server only if a database is specified.
         var call = _node is null
             ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)

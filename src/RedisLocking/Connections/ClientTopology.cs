@@ -26,7 +26,7 @@ internal static class ClientTopology
 
     /// <summary>Determines whether the client is connected, but not to any primary.</summary>
     public static bool HasOnlyReplicas(IConnectionMultiplexer client) =>
-        client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !GetPrimaries(client).Any();
+        Array.Exists(client.GetServers(), static server => server is { IsReplica: true, IsConnected: true }) && !GetPrimaries(client).Any();
 
     /// <summary>
     /// Determines whether the client sends no scripts to a server because of its cached role. In a Cluster, the client also needs a slot map in which

@@ -20,6 +20,8 @@ internal readonly record struct ClientCommand(string Name, RedisKey[] Keys, Redi
     {
         if (client is ICommandReceiver receiver)
             return receiver.ReceiveAsync(this);
+        if (Script is not null && ReplicaGuard.FindRejection(client) is { } rejection)
+            return Task.FromException<RedisResult>(rejection);
 
         var context = (RespContext)client.GetDatabase().Context;
         var request = context.Compose(Name, $"");
