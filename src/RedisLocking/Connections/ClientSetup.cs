@@ -58,6 +58,8 @@ internal static class ClientSetup
             && options.DefaultDatabase == original.DefaultDatabase;
         if (!hasSameTarget)
             throw new ClientSetupException($"{CallbackName} changed EndPoints, ServiceName or DefaultDatabase, which only the connection string may set");
+        if (ClientKeyPrefix.IsSet(options))
+            throw new ClientSetupException($"{CallbackName} set a key prefix, but {ClientKeyPrefix.Advice}");
         return ClientOptions.ApplyRequiredSettings(options);
     }
 
