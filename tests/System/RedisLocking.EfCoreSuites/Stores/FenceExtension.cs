@@ -30,6 +30,10 @@ internal static class FenceExtension
 
         var scope = services.BuildServiceProvider().CreateScope();
         var options = scope.ServiceProvider.GetRequiredService<DbContextOptions<DbContext>>();
-        return options.Extensions.Single(extension => extension.GetType().Assembly == typeof(LeaseFenceExtensions).Assembly);
+        var fence = options.Extensions.Single(extension => extension.GetType().Assembly == typeof(LeaseFenceExtensions).Assembly);
+
+        // EF Core validates an extension before it applies the services. The fence finds its provider in that step.
+        fence.Validate(options);
+        return fence;
     }
 }
