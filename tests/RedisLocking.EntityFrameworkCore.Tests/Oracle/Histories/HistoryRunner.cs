@@ -123,6 +123,9 @@ internal sealed class HistoryRunner : IAsyncDisposable
         {
             Rejections++;
             db.ChangeTracker.Clear();
+
+            // After a rejected late save, the lock is held until the next save, so a direct acquisition would conflict with it.
+            await db.SaveChangesAsync();
             return step.Lookup == Lookup.Variable && seen != expected ? null : $"A handler with current data was rejected: {rejection.Message}";
         }
 
