@@ -6,6 +6,9 @@ namespace RedisLocking;
 /// <param name="Answer">The stored response, or null if there is none.</param>
 public sealed record AnswerRecord(FencingToken Token, ReadOnlyMemory<byte> Request, ReadOnlyMemory<byte>? Answer)
 {
+    /// <summary>Gets a value indicating whether the store has confirmed that no previous request had started when it created this record.</summary>
+    internal bool IsNew { get; init; }
+
     /// <summary>Determines whether the record belongs to a request with this content.</summary>
     public bool IsOf(ReadOnlyMemory<byte> request) => Request.Span.SequenceEqual(request.Span);
 }

@@ -15,7 +15,8 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
         ArgumentNullException.ThrowIfNull(name);
         lock (_gate)
         {
-            if (Find_NeedsGate(name) is { } existing)
+            var existing = Find_NeedsGate(name);
+            if (existing is not null)
             {
                 // Only a retry of a request that hasn't stored a response can replace the record, and only if no newer attempt has started.
                 var isRetryOfUnfinishedRequest = existing.Answer is null && existing.IsOf(request);
@@ -25,7 +26,7 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
 
             var record = new AnswerRecord(token, request, Answer: null);
             Write_NeedsGate(name, record, keepFor);
-            return new(record);
+            return new(record with { IsNew = existing is null });
         }
     }
 

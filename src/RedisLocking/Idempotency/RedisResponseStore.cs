@@ -49,7 +49,7 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     {
         RedisValue[] arguments = [token.Value, request, RecordFormat.ToMilliseconds(keepFor)];
         var record = await RunAsync(CreateCall(BeginScript, name), name, arguments, cancellationToken).ConfigureAwait(false);
-        return RecordFormat.Read(name, record)!;
+        return record.IsNull ? new AnswerRecord(token, request, Answer: null) { IsNew = true } : RecordFormat.Read(name, record)!;
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)

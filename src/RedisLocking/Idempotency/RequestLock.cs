@@ -42,10 +42,10 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Serv
         var found = new AnswerRecord?[records.Length];
         for (var index = 0; index < found.Length; index++)
         {
-            // The records follow the fencing token. The script returns nil for a record that it has started with that token.
-            found[index] = reply[1 + index] is { IsNull: false } unchanged
-                ? RecordFormat.Read(records[index].Name, unchanged)
-                : new AnswerRecord(new FencingToken(_token), records[index].Request, Answer: null);
+            // The records follow the fencing token. The script returns nil for a record that it has created with that token.
+            found[index] = reply[1 + index] is { IsNull: false } existing
+                ? RecordFormat.Read(records[index].Name, existing)
+                : new AnswerRecord(new FencingToken(_token), records[index].Request, Answer: null) { IsNew = true };
         }
 
         return found;

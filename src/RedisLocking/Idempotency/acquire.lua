@@ -7,8 +7,7 @@
 -- ARGV[2]      the lease id
 -- ARGV[1+2*i]  identifies the content of the request, for the i-th record
 -- ARGV[2+2*i]  how long that record lasts in ms
--- Returns      a number as in Mutexes/acquire.lua, and then each record as in Idempotency/begin.lua. In place of a record that has got
---              the token, it returns nil, because the caller knows all of it.
+-- Returns      a number as in Mutexes/acquire.lua, and then each record as in Idempotency/begin.lua
 -- Errors       LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late         It is never repeated. A late one takes only a free lock, for an id that its process sweeps. It then leaves records without
 --              an answer, as a request does that has failed. It changes no record while another request has the lock.
@@ -32,9 +31,7 @@ end
 
 keep_token(KEYS[1], token)
 for i = 1, #KEYS - 2 do
-  if begin_record(KEYS[2 + i], reply[1 + i], string.format('%.0f', token), ARGV[1 + 2 * i], ARGV[2 + 2 * i]) ~= reply[1 + i] then
-    reply[1 + i] = false
-  end
+  reply[1 + i] = begin_record(KEYS[2 + i], reply[1 + i], string.format('%.0f', token), ARGV[1 + 2 * i], ARGV[2 + 2 * i])
 end
 
 -- This comes last, so that a user without permission for the records leaves no lock.

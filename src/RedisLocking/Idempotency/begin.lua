@@ -7,6 +7,6 @@
 -- ARGV[1]  the fencing token of the request's lease
 -- ARGV[2]  identifies the content of the request
 -- ARGV[3]  how long the record lasts in ms
--- Returns  the record's token, request and answer; the answer is nil if there is none
+-- Returns  the record's token, request and answer, which is nil if there is none; or nil if the call has created the record
 -- Needs    Idempotency/record.lua
 return begin_record(KEYS[1], read_record(KEYS[1]), ARGV[1], ARGV[2], ARGV[3])

@@ -5,7 +5,7 @@
 -- Returns  read_record(key)  the record's token, request and answer; each is false if there is none
 --          begin_record(key, record, token, request, lasts)
 --                            gives the token to a record that is missing, or that has no answer, the same request and a smaller
---                            token. Returns the record as it is then.
+--                            token. Returns the record as it is then, or false if it was missing.
 local function read_record(key)
   return redis.call('HMGET', key, 'token', 'request', 'answer')
 end
@@ -16,5 +16,5 @@ local function begin_record(key, record, token, request, lasts)
   end
   redis.call('HMSET', key, 'token', token, 'request', request)
   redis.call('PEXPIRE', key, lasts)
-  return { token, request, false }
+  return record[1] and { token, request, false }
 end
