@@ -44,10 +44,13 @@ public sealed record IdempotencyPolicy
     /// process crashes, a duplicate request receives 410. This option costs one additional round trip.
     /// </summary>
     /// <value>
-    /// The default is false, which lets a retry run after a crash, or after a failure without an observed commit. This option can't be combined with
-    /// <see cref="WhenUnavailable.Proceed"/>.
+    /// The default is false, which lets a retry run unless a commit was detected. This option can't be combined with <see cref="WhenUnavailable.Proceed"/>.
     /// </value>
     public bool AtMostOnce { get; init; }
+
+    /// <summary>Gets a value indicating whether a retry runs after any failure or crash, even after a commit, because the handler resumes its work.</summary>
+    /// <value>The default is false. A stored response is replayed regardless of this option. It can't be combined with <see cref="AtMostOnce"/>.</value>
+    public bool Resumable { get; init; }
 
     /// <summary>Gets how long a request waits for a running request with the same key.</summary>
     /// <value>

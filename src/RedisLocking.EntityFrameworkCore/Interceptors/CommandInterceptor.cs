@@ -87,11 +87,11 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
         new(ReaderExecuted(command, eventData, result));
 
     public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
-        Wait(AfterCommandAsync(command, eventData.Context), result);
+        Wait(AfterNonQueryAsync(command, eventData.Context, result), result);
 
     public ValueTask<int> NonQueryExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>
-        WaitAsync(AfterCommandAsync(command, eventData.Context), result);
+        WaitAsync(AfterNonQueryAsync(command, eventData.Context, result), result);
 
     public object? ScalarExecuted(DbCommand command, CommandExecutedEventData eventData, object? result) =>
         Wait(AfterCommandAsync(command, eventData.Context), result);
@@ -122,7 +122,7 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
 
         FindGuarded(state, command)?.OnError();
         var rejection = state.Commands.ExplainFailure(command, eventData.Exception);
-        await AfterCommandAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
+        await AfterFailureAsync(command, eventData, eventData.Exception).ConfigureAwait(false);
         if (rejection is null)
             return;
 
@@ -134,19 +134,17 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
     public void CommandCanceled(DbCommand command, CommandEndEventData eventData) => CommandCanceledAsync(command, eventData).GetAwaiter().GetResult();
 
     public Task CommandCanceledAsync(DbCommand command, CommandEndEventData eventData, CancellationToken cancellationToken = default) =>
-        AfterCommandAsync(command, eventData.Context, hasFailed: true);
+        AfterFailureAsync(command, eventData, failure: null);
 
     /// <inheritdoc cref="CommandFence.BeforeCommandAsync"/>
-    private static Task<CombinedCommand?> BeforeCommandAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    private static async Task<CombinedCommand?> BeforeCommandAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
-        var state = ContextState.From(eventData.Context);
-        var isSkipped = state is null || state.Commands.TrySkip(eventData.CommandSource);
-        return isSkipped ? Task.FromResult<CombinedCommand?>(null) : FenceCommandAsync(state!, command, eventData, cancellationToken);
-    }
+        // The mark comes first, because the fence can send the command.
+        if (ContextMark.Find(eventData.Context) is { } mark)
+            await mark.BeforeCommandAsync(command, eventData, cancellationToken).ConfigureAwait(false);
+        if (ContextState.From(eventData.Context) is not { } state || state.Commands.TrySkip(eventData.CommandSource))
+            return null;
 
-    private static async Task<CombinedCommand?> FenceCommandAsync(
-        ContextState state, DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
-    {
         var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql)
         {
             IsGuarded = FindGuarded(state, command) is not null,
@@ -160,12 +158,7 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
 
         try
         {
-            var sent = await state.Commands.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
-
-            // If a combined command has failed, its exception keeps EF Core from calling the later interceptors.
-            if (sent is not null)
-                RequestWrites.Current?.ReportToCommand(state.Context, eventData.CommandId, static observed => observed.OnSending(isCanceled: false));
-            return sent;
+            return await state.Commands.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException rejection) when (eventData.CommandSource == CommandSource.SaveChanges)
         {
@@ -188,6 +181,22 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
             if (failed.Exception.InnerException == rejection)
                 ExceptionDispatchInfo.Throw(rejection);
         }
+    }
+
+    private static async Task AfterNonQueryAsync(DbCommand command, DbContext? context, int changedRows)
+    {
+        await AfterCommandAsync(command, context).ConfigureAwait(false);
+        if (ContextMark.Find(context) is { } mark)
+            await mark.AfterNonQueryAsync(command, changedRows).ConfigureAwait(false);
+    }
+
+    private static async Task AfterFailureAsync(DbCommand command, CommandEventData eventData, Exception? failure)
+    {
+        await AfterCommandAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
+
+        // A save can also fail while its results are read, so ContextMark.SaveAsync handles its failures.
+        if (eventData.CommandSource != CommandSource.SaveChanges && ContextState.Find(eventData.Context)?.Mark is { } mark)
+            await mark.AfterFailureAsync(failure).ConfigureAwait(false);
     }
 
     private static Task AfterCommandAsync(DbCommand command, DbContext? context, bool hasFailed = false)

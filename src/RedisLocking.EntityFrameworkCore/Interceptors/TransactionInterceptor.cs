@@ -28,8 +28,12 @@ internal sealed class TransactionInterceptor : FenceInterceptor, IDbTransactionI
     public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
         TransactionCommittedAsync(transaction, eventData).GetAwaiter().GetResult();
 
-    public Task TransactionCommittedAsync(DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
-        ContextState.From(eventData.Context)?.Transactions.AfterTransactionAsync(hasCommitted: true) ?? Task.CompletedTask;
+    public Task TransactionCommittedAsync(DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default)
+    {
+        var state = ContextState.From(eventData.Context);
+        state?.Mark?.LatestWrite?.OnTransactionCommitted(eventData.TransactionId);
+        return state?.Transactions.AfterTransactionAsync(hasCommitted: true) ?? Task.CompletedTask;
+    }
 
     public void TransactionFailed(DbTransaction transaction, TransactionErrorEventData eventData) =>
         TransactionFailedAsync(transaction, eventData).GetAwaiter().GetResult();
@@ -52,6 +56,8 @@ internal sealed class TransactionInterceptor : FenceInterceptor, IDbTransactionI
     {
         var state = ContextState.From(eventData.Context);
         state?.Guarded?.Writes.OnSaveRolledBack();
+        if (state?.Mark?.LatestWrite is { IsRunning: false } write)
+            write.OnPossibleRollback();
         return state?.Transactions.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
     }
 

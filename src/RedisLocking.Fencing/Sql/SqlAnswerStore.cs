@@ -136,9 +136,10 @@ public sealed class SqlAnswerStore : IAnswerStore
             while (true)
             {
                 var values = GetParameters(name, token, request, keepFor);
-                var row = await FindRowAsync(session, _database.Responses.Begin, values, cancellationToken).ConfigureAwait(false);
-                if (row is not null)
-                    return new AnswerRecord(token, request, Answer: null);
+                var statements = _table.Fill(_database.WithAutocommit($"{_database.FindResponse};\n{_database.Responses.Begin}"));
+                var rows = await session.QueryAsync(statements, values, cancellationToken).ConfigureAwait(false);
+                if (rows is [var previous, not null])
+                    return new AnswerRecord(token, request, Answer: null) { IsNew = previous is null };
 
                 // Another record exists, so return that one. If it has expired in the meantime, try again to create the new one.
                 var record = await FindCoreAsync(session, name, cancellationToken).ConfigureAwait(false);
@@ -196,7 +197,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         [.. GetParameters(response.Name, response.Token, response.Request, response.KeepFor), new("@response", response.Answer.ToArray())];
 
     private SqlValue[] GetParameters(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
-        [new("@name", _table.GetKey(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.FromDuration(keepFor)];
+        ResponseStatements.GetParameters(_table, name, token.Value, replaceable: token.Value, request, keepFor);
 
     /// <summary>Runs an operation outside of a transaction, and retries it after a conflict with a concurrent statement.</summary>
     /// <exception cref="LockUnavailableException">The database didn't respond, or returned an error that isn't retried.</exception>

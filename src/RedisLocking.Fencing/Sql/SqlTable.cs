@@ -28,6 +28,8 @@ internal sealed class SqlTable
 
     public string Name => _name.Delimited;
 
+    public string UnquotedName => _name.Table;
+
     public SqlFenceDialect Dialect { get; }
 
     /// <summary>Gets the built-in database, or null for a custom dialect.</summary>

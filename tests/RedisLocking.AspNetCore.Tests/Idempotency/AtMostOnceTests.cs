@@ -137,6 +137,13 @@ public sealed class AtMostOnceTests
             app => app.MapPost("/", () => "").RequireIdempotency(AtMostOncePolicy with { WhenUnavailable = WhenUnavailable.Proceed }))))
                 .Message.ShouldContain("Remove one of them");
 
+    [Fact]
+    public async Task Startup_fails_when_AtMostOnce_is_combined_with_Resumable() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(
+            app => app.MapPost("/", [Idempotent(AtMostOnce = true)] () => ""),
+            options => options.DefaultPolicy = options.DefaultPolicy with { Resumable = true })))
+                .Message.ShouldContain("both AtMostOnce and Resumable");
+
     private string RecordRun() => $"Run {++_runs}";
 
     private static Task<TestApp> StartAsync(Delegate handler, Action<IServiceCollection>? services = null) =>

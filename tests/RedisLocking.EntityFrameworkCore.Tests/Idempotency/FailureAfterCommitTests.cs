@@ -42,9 +42,23 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
             var withoutCommit = await SendAndRetryAsync(app, route, (context, _) => FailAsync(app, context, failure));
             var afterCommit = await SendAndRetryAsync(app, route, (context, db) => BuyAndFailAsync(app, context, db, failure));
 
-            var requestsRetry = failure is Failure.Returns503 or Failure.Returns409 or Failure.DiscardsAndThrows;
             withoutCommit.ShouldBe((Ok, 0, 1), $"{failure}");
-            afterCommit.ShouldBe(requestsRetry ? (Ok, 1, 1) : (Gone, 1, 0), $"{failure}");
+            afterCommit.ShouldBe(RequestsRetry(failure) ? (Ok, 1, 1) : (Gone, 1, 0), $"{failure}");
+        }
+    }
+
+    [Theory]
+    [InlineData("unlocked", false, Gone)]
+    [InlineData("resumable", false, Ok)]
+    [InlineData("resumable", true, Ok)]
+    public async Task Failure_after_a_save_keeps_the_key_without_the_fence_unless_the_handler_is_resumable(string route, bool hasFence, int expected)
+    {
+        var app = DisposeAfterTest(await RetryApp.StartAsync(Database.Configure, hasFence: hasFence));
+        foreach (var failure in Enum.GetValues<Failure>())
+        {
+            var result = await SendAndRetryAsync(app, route, (context, db) => BuyAndFailAsync(app, context, db, failure));
+
+            result.ShouldBe(RequestsRetry(failure) || expected == Ok ? (Ok, 1, 1) : (Gone, 1, 0), $"{failure}");
         }
     }
 
@@ -116,6 +130,8 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
         warning.Message.ShouldContain("DoNotKeepAnswer");
     }
 
+    private static bool RequestsRetry(Failure failure) => failure is Failure.Returns503 or Failure.Returns409 or Failure.DiscardsAndThrows;
+
     private static async Task<int> FailAsync(RetryApp app, HttpContext context, Failure failure)
     {
         switch (failure)
@@ -150,12 +166,6 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
     {
         await BuyAsync(db);
         return await FailAsync(app, context, failure);
-    }
-
-    private async Task<int> BuyAndSucceedAsync(HttpContext context, ShopDb db)
-    {
-        await BuyAsync(db);
-        return Ok;
     }
 
     private sealed class LostCommitReply : DbTransactionInterceptor

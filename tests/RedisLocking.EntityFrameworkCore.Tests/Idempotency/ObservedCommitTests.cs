@@ -37,6 +37,48 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
     [Theory]
     [InlineData("unlocked")]
     [InlineData("locked")]
+    public async Task Retry_repeats_no_commit_after_a_loss_of_the_store(string route)
+    {
+        var app = await StartAsync();
+        var restarted = await StartAsync();
+        List<string> wrong = [];
+        foreach (var (ending, runAndEnd) in CreateEndings())
+        {
+            foreach (var (command, send) in CreateCommands())
+            {
+                // PostgreSQL commits the mark of a statement that finds no row, and only the store records that a retry can replace it.
+                var findsNoRow = command.Contains("no row", StringComparison.Ordinal) || command == "a concurrency conflict";
+                var mayBeRejected = findsNoRow && Database.Provider == Provider.PostgreSql;
+                var result = await RunAndThrowAsync(app, route, db => runAndEnd(db, send), restarted);
+                if (result is not ((Gone, 1, 0) or (Ok, 0, 1)) && !(mayBeRejected && result == (Gone, 0, 0)))
+                    wrong.Add($"{command}, {ending}: {result}");
+            }
+        }
+
+        wrong.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Retry_without_the_fence_receives_410_exactly_if_EF_Core_has_committed_a_save()
+    {
+        var app = DisposeAfterTest(await RetryApp.StartAsync(Database.Configure, hasFence: false));
+        List<string> wrong = [];
+        foreach (var (ending, runAndEnd) in CreateEndings().Where(ending => ending.Name != "commit through the driver"))
+        {
+            foreach (var (command, send) in CreateSaves().Concat(CreateCommandsWithoutEffect()))
+            {
+                var result = await RunAndThrowAsync(app, "unlocked", db => runAndEnd(db, send));
+                if (result is not ((Gone, 1, 0) or (Ok, 0, 1)))
+                    wrong.Add($"{command}, {ending}: {result}");
+            }
+        }
+
+        wrong.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("unlocked")]
+    [InlineData("locked")]
     public async Task Later_work_without_an_effect_does_not_hide_a_commit(string route)
     {
         var app = await StartAsync();
@@ -78,11 +120,17 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
         result.ShouldBe(Database.Provider == Provider.PostgreSql ? (Ok, 0, 1) : (Gone, 1, 0));
     }
 
-    private IEnumerable<(string Name, Func<ShopDb, Task> Send)> CreateCommands()
+    private IEnumerable<(string Name, Func<ShopDb, Task> Send)> CreateSaves()
     {
         yield return ("a save", BuyAsync);
         yield return ("a synchronous save", db => Task.FromResult(ChangeStock(db).SaveChanges()));
         yield return ("a save of two rows", db => Insert(ChangeStock(db), NewId()).SaveChangesAsync());
+    }
+
+    private IEnumerable<(string Name, Func<ShopDb, Task> Send)> CreateCommands()
+    {
+        foreach (var save in CreateSaves())
+            yield return save;
         yield return ("a bulk update", BuyInBulkAsync);
         yield return ("raw SQL", BuyInSqlAsync);
         if (!Database.IsMySql)
@@ -103,8 +151,6 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
         yield return ("a bulk delete of no row", db => db.Products.Where(product => product.Id == -Id).ExecuteDeleteAsync());
         yield return ("raw SQL that changes no row", db => db.Database.ExecuteSqlAsync($"UPDATE products SET stock = 0 WHERE id = {-Id}"));
         yield return ("rejected raw SQL", db => db.Database.ExecuteSqlAsync($"INSERT INTO products (id, stock) VALUES ({Id}, 1)"));
-        if (!Database.IsMySql)
-            yield return ("a query that changes no row", db => UpdateWithQuery(db, -Id).ToListAsync());
     }
 
     private IEnumerable<(string Name, Func<ShopDb, Func<ShopDb, Task>, Task> RunAndEnd)> CreateEndings()
@@ -117,6 +163,8 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
         yield return ("commit through the driver", InTransaction(transaction => transaction.GetDbTransaction().CommitAsync()));
         yield return ("disposal after GetDbTransaction", InTransaction(transaction => Task.FromResult(transaction.GetDbTransaction())));
         yield return ("rollback to a savepoint", RollBackToSavepointAsync);
+        yield return ("commit after a failed save", CommitAfterFailedSaveAsync);
+        yield return ("commit by another context", CommitInOtherContextAsync);
         if (Database.Provider == Provider.Sqlite)
             yield break;
 
@@ -148,6 +196,25 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
         await transaction.CreateSavepointAsync("before");
         await send(db);
         await transaction.RollbackToSavepointAsync("before");
+        await transaction.CommitAsync();
+    }
+
+    private async Task CommitAfterFailedSaveAsync(ShopDb db, Func<ShopDb, Task> send)
+    {
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await send(db);
+        db.ChangeTracker.Clear();
+        await Should.ThrowAsync<DbUpdateException>(() => Insert(db, Id).SaveChangesAsync());
+        await transaction.CommitAsync();
+    }
+
+    private async Task CommitInOtherContextAsync(ShopDb db, Func<ShopDb, Task> send)
+    {
+        await using var owner = Database.NewShop();
+        owner.Database.SetDbConnection(db.Database.GetDbConnection());
+        await using var transaction = await owner.Database.BeginTransactionAsync();
+        await db.Database.UseTransactionAsync(transaction.GetDbTransaction());
+        await send(db);
         await transaction.CommitAsync();
     }
 

@@ -15,7 +15,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Idempotency;
 /// <summary>Represents the work of a request. It returns the status code.</summary>
 internal delegate Task<int> RequestWork(HttpContext context, ShopDb db);
 
-/// <summary>An application with <c>AddFence</c>, whose idempotent endpoints run the work that a test passes for each request.</summary>
+/// <summary>An application whose idempotent endpoints run the work that a test passes for each request.</summary>
 internal sealed class RetryApp : IAsyncDisposable
 {
     private const string WorkKey = "work";
@@ -34,7 +34,8 @@ internal sealed class RetryApp : IAsyncDisposable
 
     /// <summary>Starts the application. With <paramref name="hasInnerMiddleware"/>, middleware converts errors to 503 after <c>UseIdempotency</c>.</summary>
     public static async Task<RetryApp> StartAsync(
-        Action<DbContextOptionsBuilder> configure, bool storesResponses = false, bool hasInnerMiddleware = false, TimeProvider? time = null)
+        Action<DbContextOptionsBuilder> configure, bool storesResponses = false, bool hasInnerMiddleware = false, TimeProvider? time = null,
+        bool hasFence = true)
     {
         var log = new RecordedLog(LogLevel.Warning);
         var builder = WebApplication.CreateSlimBuilder();
@@ -50,7 +51,9 @@ internal sealed class RetryApp : IAsyncDisposable
             mediator.TypeEvaluator = type => type == typeof(CommandHandler);
             mediator.RegisterServicesFromAssemblyContaining<RetryApp>();
         });
-        builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>(options => options.StoreAnswers = storesResponses);
+        builder.Services.AddRedisLocks().AddInMemoryLocking();
+        if (hasFence)
+            builder.Services.AddFence<ShopDb>(options => options.StoreAnswers = storesResponses);
 
         var app = builder.Build();
 
@@ -64,9 +67,12 @@ internal sealed class RetryApp : IAsyncDisposable
 
         app.MapControllers();
         app.MapPost("/unlocked/{id}", [Idempotent] (int id, HttpContext context) => RespondAsync(context));
+        app.MapPost("/resumable/{id}", [Idempotent(Resumable = true)] (int id, HttpContext context) => RespondAsync(context));
         app.MapPost("/locked/{id}", [Idempotent, Locked("product:{id}")] (int id, HttpContext context) => RespondAsync(context));
         app.MapPost("/command/{id}", [Idempotent] async (int id, HttpContext context, ISender sender) =>
             Results.StatusCode(await sender.Send(new Command(id, () => RunAsync(context)), context.RequestAborted)));
+        app.MapPost("/fenced-command/{id}", [Idempotent] async (int id, HttpContext context, IMessageLocks locks) =>
+            Results.StatusCode(await locks.RunAsync(new FencedCommand(id), context.RequestServices, _ => RunAsync(context))));
         if (storesResponses)
             app.MapPost("/fenced/{id}", [Idempotent, Locked("product:{id}"), Fenced<ShopDb>] (int id, HttpContext context) => RespondAsync(context));
         await app.StartAsync();
@@ -123,6 +129,9 @@ internal sealed class RetryApp : IAsyncDisposable
 
     [Locked("product:{Id}")]
     internal sealed record Command(int Id, Func<Task<int>> Work) : IRequest<int>;
+
+    [Locked("product:{Id}"), Fenced<ShopDb>]
+    internal sealed record FencedCommand(int Id);
 
     internal sealed class CommandHandler : IRequestHandler<Command, int>
     {

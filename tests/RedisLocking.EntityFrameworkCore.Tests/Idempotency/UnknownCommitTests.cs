@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Npgsql;
 using RedisLocking.TestSupport;
 
@@ -132,7 +133,38 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
     }
 
     [Fact]
-    public async Task Observing_a_successful_request_adds_no_round_trip_to_the_database()
+    public async Task Raw_query_that_changes_no_row_is_assumed_to_have_written()
+    {
+        var result = await RunAndThrowAsync(await StartAsync(), "unlocked", db =>
+            db.Database.SqlQuery<int>($"UPDATE products SET stock = 0 WHERE id = {-Id} RETURNING stock").ToListAsync());
+
+        result.ShouldBe((Gone, 0, 0));
+    }
+
+    [Fact]
+    public async Task Save_that_times_out_while_it_waits_for_a_row_lets_the_retry_run()
+    {
+        var result = await RunAndThrowAsync(await StartAsync(), "unlocked", async db =>
+        {
+            await using var other = Database.NewShop();
+            await using var transaction = await other.Database.BeginTransactionAsync();
+            await other.Database.ExecuteSqlAsync($"SELECT FROM products WHERE id = {Id} FOR UPDATE");
+            db.Database.SetCommandTimeout(1);
+            await BuyAsync(db);
+        });
+
+        result.ShouldBe((Ok, 0, 1));
+    }
+
+    [Theory]
+    [InlineData("unlocked", "save")]
+    [InlineData("unlocked", "bulk update")]
+    [InlineData("unlocked", "transaction")]
+    [InlineData("locked", "save")]
+    [InlineData("locked", "bulk update")]
+    [InlineData("locked", "raw SQL")]
+    [InlineData("locked", "transaction")]
+    public async Task Mark_adds_no_round_trip_to_a_successful_request(string route, string write)
     {
         // With the system clock, a slow statement would start the query for a paused holder, which also passes through the proxy.
         var (app, proxy) = await StartBehindProxyAsync(new ManualTime(DateTimeOffset.UtcNow));
@@ -143,21 +175,20 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
 
         withKey.ShouldBe(withoutKey);
 
-        // Counts only after the connection is open, because the startup checks also connect.
         async Task<long> CountRoundTripsAsync(Guid? key)
         {
-            long count = 0;
-            var status = await app.SendAsync("locked", Id, key, async (_, db) =>
-            {
-                await db.Database.OpenConnectionAsync();
-                var before = proxy.RoundTrips;
-                await BuyAsync(db);
-                await BuyInSqlAsync(db);
-                count = proxy.RoundTrips - before;
-                return Ok;
-            });
-            status.ShouldBe(Ok);
-            return count;
+            var before = proxy.RoundTrips;
+            (await app.SendAsync(route, Id, key, WriteAsync)).ShouldBe(Ok);
+            return proxy.RoundTrips - before;
+        }
+
+        async Task<int> WriteAsync(HttpContext context, ShopDb db)
+        {
+            await using var transaction = write == "transaction" ? await db.Database.BeginTransactionAsync() : null;
+            await db.Products.Where(product => product.Id == -Id).ExecuteDeleteAsync();
+            await (write switch { "bulk update" => BuyInBulkAsync(db), "raw SQL" => BuyInSqlAsync(db), _ => BuyAsync(db) });
+            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+            return Ok;
         }
     }
 

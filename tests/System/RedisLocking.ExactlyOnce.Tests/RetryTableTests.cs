@@ -1,4 +1,5 @@
 using System.Net;
+using Npgsql;
 using RedisLocking.ExactlyOnce.Shop;
 using RedisLocking.ExactlyOnce.Tests.Sites;
 using RedisLocking.TestSupport;
@@ -6,7 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ExactlyOnce.Tests;
 
 /// <summary>Runs each cell of the manual's table of retries, with a real Redis server and a process that is killed.</summary>
-public sealed class RetryTableTests : DedicatedRedisTestBase
+public abstract class RetryTableTests(Database database) : DedicatedRedisTestBase
 {
     private const string CrashesAfterCommit = "Crashes after its commit";
     private const string CrashesBeforeSave = "Crashes before it saves";
@@ -28,19 +29,33 @@ public sealed class RetryTableTests : DedicatedRedisTestBase
     [InlineData(true)]
     public async Task Each_retry_has_the_result_in_the_manual(bool isFenced)
     {
-        var folder = Directory.CreateTempSubdirectory("redis-locking-retries-");
-        try
-        {
-            var routes = isFenced ? Routes[^1..] : Routes[..^1];
-            var results = await RunCellsAsync(routes, $"Data Source={Path.Combine(folder.FullName, "shop.db")}", isFenced);
+        var routes = isFenced ? Routes[^1..] : Routes[..^1];
+        var results = await RunCellsAsync(routes, await CreateSettingsAsync(storesResponses: isFenced));
 
-            results.ShouldBe(ReadTable().Where(cell => routes.Contains(cell.Route)), ignoreOrder: true);
-        }
-        finally
+        results.ShouldBe(ReadTable().Where(cell => routes.Contains(cell.Route)), ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task Resumable_handler_that_is_killed_between_two_saves_completes_on_its_retry()
+    {
+        var settings = await CreateSettingsAsync(storesResponses: false);
+        var crashed = await CrashAsync(["resumable"], settings);
+        await using var shop = new ShopServer(typeof(User).Assembly.Location, settings);
+        await shop.WaitUntilStartedAsync();
+
+        foreach (var attempt in crashed)
         {
-            folder.Delete(recursive: true);
+            using var retry = await attempt.SendAsync(shop, RequestFailure.None);
+            using var replay = await attempt.SendAsync(shop, RequestFailure.None);
+
+            (retry.StatusCode, replay.StatusCode).ShouldBe((HttpStatusCode.OK, HttpStatusCode.OK));
+            (await shop.Http.GetFromJsonAsync<int>($"/count/{attempt.Key}")).ShouldBe(1);
+            (await shop.Http.GetFromJsonAsync<int>($"/count/second-{attempt.Key}")).ShouldBe(1);
         }
     }
+
+    /// <summary>Starts the database, and returns its connection string.</summary>
+    protected abstract Task<string> StartDatabaseAsync();
 
     private static IEnumerable<(string Row, string Route, string Result)> ReadTable()
     {
@@ -54,9 +69,11 @@ public sealed class RetryTableTests : DedicatedRedisTestBase
 
     private static Attempt[] CreateAttempts(string[] routes, string row) => [.. routes.Select(route => new Attempt(row, route, Guid.NewGuid()))];
 
-    private async Task<List<(string Row, string Route, string Result)>> RunCellsAsync(string[] routes, string connection, bool storesResponses)
+    private async Task<string[]> CreateSettingsAsync(bool storesResponses) =>
+        [$"--ConnectionStrings:Redis={Server.Endpoint}", $"--Database={database}", $"--Orders={await StartDatabaseAsync()}", $"--StoreAnswers={storesResponses}"];
+
+    private async Task<List<(string Row, string Route, string Result)>> RunCellsAsync(string[] routes, string[] settings)
     {
-        string[] settings = [$"--ConnectionStrings:Redis={Server.Endpoint}", $"--Orders={connection}", $"--StoreAnswers={storesResponses}"];
         var crashed = await CrashAsync(routes, settings);
 
         await using var shop = new ShopServer(typeof(User).Assembly.Location, settings);
@@ -153,4 +170,35 @@ public sealed class RetryTableTests : DedicatedRedisTestBase
             return (Row, Route, result);
         }
     }
+}
+
+public sealed class SqliteRetryTableTests() : RetryTableTests(Database.Sqlite)
+{
+    protected override Task<string> StartDatabaseAsync() => Task.FromResult(DisposeAfterTest(new SqliteFolder()).ConnectionString);
+}
+
+public sealed class PostgreSqlRetryTableTests() : RetryTableTests(Database.PostgreSql)
+{
+    protected override async Task<string> StartDatabaseAsync() => $"{DisposeAfterTest(await PostgresServer.StartAsync()).ConnectionString};Database=postgres";
+}
+
+public sealed class PgBouncerRetryTableTests() : RetryTableTests(Database.PostgreSql)
+{
+    protected override async Task<string> StartDatabaseAsync()
+    {
+        var server = DisposeAfterTest(await PostgresServer.StartAsync());
+        var settings = new NpgsqlConnectionStringBuilder(server.ConnectionString)
+        {
+            Database = "postgres",
+            GssEncryptionMode = GssEncryptionMode.Disable,
+            NoResetOnClose = true,
+        };
+        settings.Port = DisposeAfterTest(await PgBouncer.StartAsync(settings.Port, poolSize: 3)).Port;
+        return settings.ConnectionString;
+    }
+}
+
+public sealed class MySqlRetryTableTests() : RetryTableTests(Database.MySql)
+{
+    protected override async Task<string> StartDatabaseAsync() => $"{DisposeAfterTest(await MySqlServer.StartAsync()).ConnectionString};Database=shop";
 }

@@ -51,8 +51,4 @@ internal enum ResponseProblem : byte
 /// Whether the key's lock is released before the response is sent. It's true only if the response isn't final, because a retry then needs the lock. A
 /// duplicate request can read a stored response while the lock is held.
 /// </param>
-/// <param name="IsStoredAfterCommit">
-/// Whether a fenced message committed its transaction before the response was stored. A crash between the two would let a retry run the message again.
-/// </param>
-internal readonly record struct Delivery(
-    ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);
+internal readonly record struct Delivery(ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease);

@@ -17,6 +17,9 @@ internal static class ResponseRules
     /// <summary>Returns whether the response is final. A final response is stored, and prevents a duplicate request from running.</summary>
     public static bool ShouldStore(ResponseState state, IdempotencyPolicy policy, StoredResponse response) => state switch
     {
+        // The database has the commit mark of another request, which doesn't depend on this request's state.
+        _ when response.HasFailedAfterCommit => true,
+
         // A suppressed response is never stored. If a commit wasn't confirmed, only the transaction's outcome determines whether the response is stored.
         { Stage: ResponseStage.Suppressed or ResponseStage.Committing } => false,
 
@@ -44,24 +47,24 @@ internal static class ResponseRules
         return ShouldStore(effectiveState, policy, response);
     }
 
-    /// <summary>
-    /// Returns whether a request whose response isn't stored must still prevent a retry from running, provided that it has committed a write.
-    /// </summary>
+    /// <summary>Returns whether a request whose response isn't stored lets a retry run, even if it has committed a write.</summary>
     /// <param name="state">The state of the response.</param>
     /// <param name="policy">The policy.</param>
     /// <param name="response">The response, or null if the endpoint has thrown an exception or its response was discarded.</param>
     /// <param name="wasInterrupted">Whether the handler has thrown or was canceled, even if a filter or middleware has then produced the response.</param>
-    public static bool KeepsKeyAfterCommit(ResponseState state, IdempotencyPolicy policy, StoredResponse? response, bool wasInterrupted)
+    public static bool RequestsRetry(ResponseState state, IdempotencyPolicy policy, StoredResponse? response, bool wasInterrupted)
     {
-        // With 503 or DoNotKeepAnswer, the application requests a retry, which can continue its work.
+        // With 503, DoNotKeepAnswer, or Resumable, the application requests a retry, which can continue its work.
         var isServerError = response?.Status is >= StatusCodes.Status500InternalServerError and not StatusCodes.Status503ServiceUnavailable;
         var hasFailed = response is null || wasInterrupted || isServerError;
-        if (!hasFailed || state.Reason is DiscardReason.NoEffect)
-            return false;
+        return !hasFailed || state.Reason is DiscardReason.NoEffect || policy.Resumable;
+    }
 
-        // A record that was written with the data shows the real outcome, and the start record of AtMostOnce already prevents the retry.
+    /// <summary>Returns whether a record was written with the data, or the start record of <c>AtMostOnce</c> already prevents a retry.</summary>
+    public static bool HasRecordOfOutcome(ResponseState state, IdempotencyPolicy policy)
+    {
         var hasStartRecord = policy.AtMostOnce && state.Stage is not ResponseStage.BeforeHandler;
-        return state.WithData is StoredWithData.None && !hasStartRecord;
+        return state.WithData is not StoredWithData.None || hasStartRecord;
     }
 
     /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>
@@ -71,10 +74,7 @@ internal static class ResponseRules
         var isStoredSeparately = isFinal && state.WithData is StoredWithData.None;
         var clientResponse = ChooseClientResponse(outcome, isFinal, isStoredSeparately);
         var (result, problem) = ChooseReport(state, outcome, clientResponse);
-
-        // With AtMostOnce, the work never runs twice, regardless of where the response is stored.
-        var isStoredAfterCommit = isStoredSeparately && outcome.HasMessageCommitted && !policy.AtMostOnce;
-        return new Delivery(clientResponse, result, problem, AwaitsRelease: !isFinal, IsStoredAfterCommit: isStoredAfterCommit);
+        return new Delivery(clientResponse, result, problem, AwaitsRelease: !isFinal);
     }
 
     private static ClientResponse ChooseClientResponse(RunOutcome outcome, bool isFinal, bool isStoredSeparately) => outcome switch
@@ -100,6 +100,7 @@ internal static class ResponseRules
             { Response: null } when outcome.IsLost || state.IsSuppressed => (IdempotencyResults.Lost, ResponseProblem.Outdated),
             { Response: null } => (IdempotencyResults.Executed, ResponseProblem.Aborted),
             { StoreReply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
+            { Response.IsOutcomeUnknown: true } => (IdempotencyResults.Gone, ResponseProblem.None),
             _ when clientResponse is ClientResponse.Gone or ClientResponse.Unavailable => (IdempotencyResults.Executed, ResponseProblem.Truncated),
             _ => (IdempotencyResults.Executed, ResponseProblem.None),
         };

@@ -36,7 +36,4 @@ internal readonly record struct RunOutcome(StoredResponse? Response, StoreReply 
 
     /// <summary>Gets a value indicating whether the idempotency middleware directly wraps the endpoint.</summary>
     public required bool IsInnermost { get; init; }
-
-    /// <summary>Gets a value indicating whether a fenced message committed during the request.</summary>
-    public required bool HasMessageCommitted { get; init; }
 }

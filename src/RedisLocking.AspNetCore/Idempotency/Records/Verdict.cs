@@ -1,10 +1,15 @@
+using RedisLocking.Core.Requests.Transactions;
+
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Specifies how a request is handled, based on the records of its idempotency key.</summary>
 internal closed record Verdict
 {
     /// <summary>The request runs and stores its response in the specified record.</summary>
-    public sealed record Run(RecordAddress Record) : Verdict;
+    /// <param name="Record">The record for the response.</param>
+    /// <param name="IsRetry">Whether a previous request with the key might have started.</param>
+    /// <param name="Mark">The row that the request adds to its first commit, or null if it has none.</param>
+    public sealed record Run(RecordAddress Record, bool IsRetry, CommitMark? Mark = null) : Verdict;
 
     /// <summary>The request doesn't run, because another request has used its key.</summary>
     public closed record Duplicate : Verdict;

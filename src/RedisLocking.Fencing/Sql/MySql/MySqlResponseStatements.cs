@@ -6,12 +6,13 @@ namespace RedisLocking.Sql;
 /// </summary>
 internal static class MySqlResponseStatements
 {
+    // The query locks the row, because it would otherwise create the snapshot of an application's transaction.
     public const string Begin =
         $$"""
         {{Insert}} ON DUPLICATE KEY UPDATE token = token;
         UPDATE {table} SET token = @token, request = @request, answer = NULL, ends_at = {{EndsAt}}
-        WHERE name = @name AND (ends_at <= UTC_TIMESTAMP(6) OR (answer IS NULL AND request = @request AND token <= @token));
-        SELECT token FROM {table} WHERE name = @name AND token = @token AND request = @request AND answer IS NULL
+        WHERE name = @name AND (ends_at <= UTC_TIMESTAMP(6) OR (answer IS NULL AND request = @request AND token <= @replaceable));
+        SELECT token FROM {table} WHERE name = @name AND token = @token AND request = @request AND answer IS NULL FOR UPDATE
         """;
 
     // The INSERT extends the record's expiration, because outside of a transaction, an expired record could be removed before the UPDATE.

@@ -14,7 +14,7 @@ internal static class SqlServerResponseStatements
         $$"""
         {{SqlServerDatabase.LockKey("@name")}}
         UPDATE {table} SET token = @token, request = @request, answer = NULL, ends_at = {{EndsAt}}
-        WHERE name = @name AND (ends_at <= SYSUTCDATETIME() OR (answer IS NULL AND {{IsSameRequest}} AND token <= @token));
+        WHERE name = @name AND (ends_at <= SYSUTCDATETIME() OR (answer IS NULL AND {{IsSameRequest}} AND token <= @replaceable));
         IF @@ROWCOUNT = 0
           INSERT INTO {table} (name, token, request, ends_at)
           SELECT @name, @token, @request, {{EndsAt}} WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE name = @name);

@@ -40,7 +40,7 @@ public sealed class ResponseRulesTests
         let shouldStore = response is not null && ResponseRules.ShouldStore(state, policy, response)
         from reply in Enum.GetValues<StoreReply>()
         where (reply is not StoreReply.NotAttempted) == shouldStore // The store replies only if it's called.
-        from bits in Enumerable.Range(0, 1 << 6) // Every combination of the six flags below.
+        from bits in Enumerable.Range(0, 1 << 5) // Every combination of the five flags below.
         let outcome = new RunOutcome(response, reply)
         {
             IsLost = (bits & 1) != 0,
@@ -48,7 +48,6 @@ public sealed class ResponseRulesTests
             IsStopped = (bits & 4) != 0,
             IsForwarded = (bits & 8) != 0,
             IsInnermost = (bits & 16) != 0,
-            HasMessageCommitted = (bits & 32) != 0,
         }
         select (state, policy, outcome, ResponseRules.GetDelivery(state, policy, outcome));
 
@@ -105,14 +104,6 @@ public sealed class ResponseRulesTests
         Deliveries.Where(row => row.Delivery.ClientResponse is ClientResponse.WithdrawableResponse)
             .ShouldAllBe(row => row.Outcome.IsInnermost && row.Outcome.Response!.Status < 400
                 && row.Outcome.StoreReply != StoreReply.NotAttempted && row.State.WithData == StoredWithData.None);
-
-    [Fact]
-    public void Message_commit_is_reported_only_if_a_crash_would_run_the_work_again() =>
-        Deliveries.Where(row => row.Delivery.IsStoredAfterCommit)
-            .ShouldAllBe(row => row.Outcome.HasMessageCommitted
-                && !row.Policy.AtMostOnce
-                && row.State.WithData == StoredWithData.None
-                && !row.Delivery.AwaitsRelease);
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>

@@ -25,18 +25,21 @@ public static class FailingShop
     internal static async Task RunAsync(WebApplicationBuilder builder, string connection)
     {
         var storesResponses = builder.Configuration.GetValue<bool>("StoreAnswers");
+        var database = builder.Configuration.GetValue<Database>("Database");
         builder.AddRedisLocks(configure: options => options.OperationDeadline = TimeSpan.FromSeconds(20));
         builder.AddFence<ShopDb>(options => options.StoreAnswers = storesResponses);
-        builder.Services.AddDbContext<ShopDb>(options => options.UseSqlite(connection));
+        builder.Services.AddDbContext<ShopDb>(options => options.Use(database, connection));
         var app = builder.Build();
         await using (var scope = app.Services.CreateAsyncScope())
             await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
 
         // AddFence doesn't apply to options that don't come from the container.
-        var unfencedOptions = new DbContextOptionsBuilder<ShopDb>().UseSqlite(connection).Options;
+        var unfencedOptions = new DbContextOptionsBuilder<ShopDb>();
+        unfencedOptions.Use(database, connection);
         app.MapPost("/alone/{email}", AddWithoutFenceAsync).RequireIdempotency();
         app.MapPost("/at-most-once/{email}", AddWithoutFenceAsync).RequireIdempotency(new IdempotentAttribute { AtMostOnce = true });
         app.MapPost("/add-fence/{email}", AddAsync).RequireIdempotency();
+        app.MapPost("/resumable/{email}", ResumeAsync).RequireIdempotency(new IdempotentAttribute { Resumable = true });
         if (storesResponses)
             app.MapPost("/fenced/{email}", AddAsync).RequireIdempotency().WithMetadata(new FencedAttribute<ShopDb>());
         app.MapGet("/count/{email}", (string email, ShopDb db) => db.Users.CountAsync(user => user.Email == email));
@@ -44,9 +47,17 @@ public static class FailingShop
 
         async Task<IResult> AddWithoutFenceAsync(string email, HttpRequest request, IAfterCommit afterCommit)
         {
-            await using var db = new ShopDb(unfencedOptions);
+            await using var db = new ShopDb(unfencedOptions.Options);
             return await AddAsync(email, request, db, afterCommit);
         }
+    }
+
+    // Saves twice, and skips the first save if a previous request has committed it.
+    private static async Task<IResult> ResumeAsync(string email, HttpRequest request, ShopDb db, IAfterCommit afterCommit)
+    {
+        if (!await db.Users.AnyAsync(user => user.Email == email))
+            await AddAsync(email, request, db, afterCommit);
+        return await AddAsync($"second-{email}", request, db, afterCommit);
     }
 
     private static async Task<IResult> AddAsync(string email, HttpRequest request, ShopDb db, IAfterCommit afterCommit)

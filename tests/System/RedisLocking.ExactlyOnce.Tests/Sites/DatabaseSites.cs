@@ -59,20 +59,5 @@ public sealed class SqliteSite() : Site(Database.Sqlite)
     // SQLite has no server that could terminate the transaction. The file stays locked until the process resumes or exits.
     internal override bool IsBlockedByStop(StopPoint point) => point is StopPoint.AfterRead or StopPoint.BeforeCommit;
 
-    protected override Task<string> StartDatabaseAsync()
-    {
-        var folder = DisposeAfterTests(new TemporaryFolder());
-        return Task.FromResult($"Data Source={Path.Combine(folder.FullName, "shop.db")}");
-    }
-
-    private sealed class TemporaryFolder : IAsyncDisposable
-    {
-        public string FullName { get; } = Directory.CreateTempSubdirectory("redis-locking-sqlite-").FullName;
-
-        public ValueTask DisposeAsync()
-        {
-            Directory.Delete(FullName, recursive: true);
-            return ValueTask.CompletedTask;
-        }
-    }
+    protected override Task<string> StartDatabaseAsync() => Task.FromResult(DisposeAfterTests(new SqliteFolder()).ConnectionString);
 }
