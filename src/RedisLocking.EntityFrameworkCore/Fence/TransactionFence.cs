@@ -59,7 +59,7 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     }
 
     /// <summary>Fences the current transaction with the locks of the async flow, as a write would. The connection must be open.</summary>
-    /// <inheritdoc cref="BeforeCommitAsync"/>
+    /// <inheritdoc cref="BeforeCommitAsync" path="/param|/exception"/>
     public Task PrepareForWritesAsync(bool isExposed, CancellationToken cancellationToken)
     {
         if (transactions.GetCurrent() is not { } transaction)
@@ -75,23 +75,27 @@ internal sealed class TransactionFence(IRelationalConnection connection, FenceCh
     /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c>, with which it might have released the row locks.</param>
     /// <param name="cancellationToken">The cancellation token of the commit.</param>
+    /// <returns>Whether the check has also committed the transaction, so that EF Core must not commit it.</returns>
     /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
-    public async Task BeforeCommitAsync(bool isExposed, CancellationToken cancellationToken)
+    public async Task<bool> BeforeCommitAsync(bool isExposed, CancellationToken cancellationToken)
     {
         if (transactions.GetCurrent() is not { } transaction)
-            return;
+            return false;
 
         transaction.DependOnRecordedInnerLocks();
         if (transaction.Locks.Count == 0)
-            return;
+            return false;
 
         await checker.Terminations.ProbeAsync(transaction, cancellationToken).ConfigureAwait(false);
         if (isExposed)
             checker.KnownRows.Clear();
-        await CommitCheck.RunAsync(checker, transaction, transaction.Effect, cancellationToken).ConfigureAwait(false);
+        var hasCommitted = await CombinedCommit.TryCommitAsync(checker, transaction, cancellationToken).ConfigureAwait(false);
+        if (!hasCommitted)
+            await CommitCheck.RunAsync(checker, transaction, transaction.Effect, cancellationToken).ConfigureAwait(false);
         if (transaction.Effect.Writes())
             checker.Warnings.OnWriteChecked(transaction.Locks);
         transaction.OnSendingCommit();
+        return hasCommitted;
     }
 
     /// <summary>

@@ -19,11 +19,11 @@ internal sealed class TransactionInterceptor : FenceInterceptor, IDbTransactionI
         WaitAsync(BeforeBeginAsync(eventData.Context, cancellationToken), result);
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
-        Wait(BeforeCommitAsync(eventData.Context, default), result);
+        BeforeCommitAsync(eventData.Context, result, default).GetAwaiter().GetResult();
 
     public ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        WaitAsync(BeforeCommitAsync(eventData.Context, cancellationToken), result);
+        new(BeforeCommitAsync(eventData.Context, result, cancellationToken));
 
     public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
         TransactionCommittedAsync(transaction, eventData).GetAwaiter().GetResult();
@@ -76,6 +76,12 @@ internal sealed class TransactionInterceptor : FenceInterceptor, IDbTransactionI
         state.Checker.KnownRows.OnTransactionStarting();
     }
 
-    private static Task BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken) =>
-        ContextState.From(context) is { } state ? state.Transactions.BeforeCommitAsync(state.IsExposed, cancellationToken) : Task.CompletedTask;
+    private static async Task<InterceptionResult> BeforeCommitAsync(DbContext? context, InterceptionResult result, CancellationToken cancellationToken)
+    {
+        if (ContextState.From(context) is not { } state)
+            return result;
+
+        var hasCommitted = await state.Transactions.BeforeCommitAsync(state.IsExposed, cancellationToken).ConfigureAwait(false);
+        return hasCommitted ? InterceptionResult.Suppress() : result;
+    }
 }

@@ -181,6 +181,9 @@ internal sealed class CheckedTransaction(object identity)
 
     public void OnSendingCommit() => IsCommitSent = true;
 
+    /// <summary>Reports that the database hasn't run the commit, because a previous statement of the same command has failed.</summary>
+    public void OnCommitSkipped() => IsCommitSent = false;
+
     public void OnCommitted() => HasCommitted = true;
 
     /// <summary>Updates <see cref="Effect"/> for a command that might write.</summary>

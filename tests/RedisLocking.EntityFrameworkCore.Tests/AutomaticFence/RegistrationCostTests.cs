@@ -34,8 +34,8 @@ public sealed class RegistrationCostTests(Databases databases) : ShopTest(databa
     [Theory]
     [InlineData(Handler.Registration, 2)]
     [InlineData(Handler.ReadOnly, 1)]
-    [InlineData(Handler.ThreeRows, 5)]
-    [InlineData(Handler.InTransaction, 8)]
+    [InlineData(Handler.ThreeRows, 4)]
+    [InlineData(Handler.InTransaction, 7)]
     [InlineData(Handler.Fenced, 8)]
     public async Task Request_takes_a_fixed_number_of_database_round_trips(Handler handler, int roundTrips)
     {
