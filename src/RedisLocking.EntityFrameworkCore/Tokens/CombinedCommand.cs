@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tokens;
@@ -18,6 +19,7 @@ internal sealed class CombinedCommand(DbCommand original) : SqlSession(original.
     // EF Core names the application's parameters after its variables, such as @token.
     private static readonly ConcurrentDictionary<string, string> WithReservedNames = new(StringComparer.Ordinal);
 
+    private DbCommand? _copy;
     private Task<DbDataReader>? _execution;
     private bool _isOnFenceResult;
 
@@ -80,9 +82,17 @@ internal sealed class CombinedCommand(DbCommand original) : SqlSession(original.
     public async ValueTask<DbDataReader> GetReaderAsync(CancellationToken cancellationToken)
     {
         var reader = await _execution!.ConfigureAwait(false);
-        if (_isOnFenceResult)
-            await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
-        return reader;
+        try
+        {
+            if (_isOnFenceResult)
+                await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
+            return reader;
+        }
+        catch (Exception failure)
+        {
+            MarkSpanAsFailed(_copy!, failure);
+            throw;
+        }
     }
 
     /// <summary>Returns the number of rows that the application's command has changed, or throws its error.</summary>
@@ -95,6 +105,13 @@ internal sealed class CombinedCommand(DbCommand original) : SqlSession(original.
             await reader.CloseAsync().ConfigureAwait(false);
             return reader.RecordsAffected;
         }
+    }
+
+    // Npgsql traces only the errors that precede the first result, which is the fence's, and has no public way to access the span of a command.
+    private static void MarkSpanAsFailed(DbCommand command, Exception failure)
+    {
+        var traceSetException = command.GetType().GetMethod("TraceSetException", BindingFlags.Instance | BindingFlags.NonPublic, [typeof(Exception)]);
+        traceSetException?.Invoke(command, [failure]);
     }
 
     private static string ReserveNames(string sql) => WithReservedNames.GetOrAdd(
@@ -110,6 +127,7 @@ internal sealed class CombinedCommand(DbCommand original) : SqlSession(original.
         for (var index = 0; index < original.Parameters.Count; index++)
             command.Parameters.Add(((ICloneable)original.Parameters[index]).Clone());
         command.CommandTimeout = original.CommandTimeout;
+        _copy = command;
         return command.ExecuteReaderAsync(cancellationToken);
     }
 }

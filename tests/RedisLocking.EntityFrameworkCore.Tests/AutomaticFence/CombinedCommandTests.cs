@@ -64,6 +64,21 @@ public sealed class CombinedCommandTests(Databases databases) : LockedShopTest(d
     }
 
     [Fact]
+    public async Task Failed_first_query_has_the_same_failed_span_as_without_a_lock()
+    {
+        var zero = 0;
+        using var spans = new DatabaseSpans();
+
+        await FailAsync();
+        await Lease.RunWithFenceAsync(FailAsync);
+
+        var statuses = spans.Failed.Select(span => span.GetTagItem("db.response.status_code"));
+        statuses.ShouldBe([PostgresErrorCodes.DivisionByZero, PostgresErrorCodes.DivisionByZero]);
+
+        Task FailAsync() => Should.ThrowAsync<PostgresException>(() => Db.Products.CountAsync(product => product.Stock / zero > 0));
+    }
+
+    [Fact]
     public async Task Variables_can_have_the_names_of_the_fence_parameters()
     {
         var token = Id;
