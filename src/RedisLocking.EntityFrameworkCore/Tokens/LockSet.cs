@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using RedisLocking.Sql;
 
@@ -15,8 +16,10 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
     private static readonly LockSet Empty = new([]);
 
     private readonly HeldLock[] _locks;
-    private HashSet<HeldLock>? _lookup;
-    private bool? _hasRepeatedNames;
+
+    // A union extends these sets instead of building new ones, because a transaction can gain hundreds of locks one by one.
+    private ImmutableHashSet<HeldLock>? _lookup;
+    private ImmutableHashSet<LockName>? _names;
 
     private LockSet(HeldLock[] locks) => _locks = locks;
 
@@ -34,7 +37,9 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
     public FenceEntry[] Entries => field ??= Array.ConvertAll(_locks, held => held.Entry);
 
     /// <summary>Gets a value indicating whether the set has multiple leases of one lock.</summary>
-    public bool HasRepeatedNames => _hasRepeatedNames ??= Count > 1 && _locks.DistinctBy(held => held.Entry.Name).Count() < Count;
+    public bool HasRepeatedNames => Count > 1 && (_names ??= [.. Names]).Count < Count;
+
+    private IEnumerable<LockName> Names => _locks.Select(static held => held.Entry.Name);
 
     public HeldLock this[int index] => _locks[index];
 
@@ -90,7 +95,10 @@ internal sealed class LockSet : IReadOnlyList<HeldLock>
             return other;
 
         var added = other.Except(this);
-        return added.Count == 0 ? this : new([.. _locks, .. added._locks]);
+        if (added.Count == 0)
+            return this;
+
+        return new([.. _locks, .. added._locks]) { _lookup = _lookup?.Union(added._locks), _names = _names?.Union(added.Names) };
     }
 
     public IEnumerator<HeldLock> GetEnumerator() => _locks.AsEnumerable().GetEnumerator();

@@ -53,8 +53,10 @@ internal static class FlowLeases
     public static void AddInnerToFlow<TLease>(FlowRules rules, Func<TLease, ILockLease> inner)
         where TLease : LockLease
     {
-        foreach (var lease in GetHeld(rules))
-            AddToFlow(inner((TLease)lease));
+        var leases = Array.ConvertAll(GetHeld(rules), lease => inner((TLease)lease));
+        Array.Reverse(leases);
+        if (leases.Length > 0)
+            AddToFlow(leases);
     }
 
     // All scopes are searched, because the innermost lease with the lock's name might be a shared lease or belong to another provider.

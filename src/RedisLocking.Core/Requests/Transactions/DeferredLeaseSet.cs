@@ -82,11 +82,14 @@ internal sealed partial class DeferredLeaseSet
     /// <summary>Makes the leases visible to deadlock detection until the calling <c>async</c> method returns.</summary>
     public void AddToCurrentFlow()
     {
+        List<ILockLease> leases;
         lock (_gate)
-        {
-            foreach (var entry in _entries)
-                FlowLeases.AddToFlow(entry.Lease);
-        }
+            leases = _entries.ConvertAll(static entry => entry.Lease);
+
+        // The leases share one scope, because each request of a transaction adds those of all previous requests. A flow lists its latest lease first.
+        leases.Reverse();
+        if (leases.Count > 0)
+            FlowLeases.AddToFlow(leases);
     }
 
     private static bool CanLend(DeferredLease entry, LockAccess requested)
