@@ -1,5 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
@@ -27,8 +29,9 @@ internal sealed class PausedHolderWatch : IDisposable
 
     private PausedHolderWatch(DbContext context, LockingTables tables, FenceEntry[] entries)
     {
+        // Database.GetDbConnection() would create services that most contexts don't need otherwise.
+        _connection = context.GetService<IRelationalConnection>().DbConnection;
         _context = context;
-        _connection = context.Database.GetDbConnection();
         _tables = tables;
         _entries = entries;
         _time = RunningRequest.Innermost?.Transactions?.Time ?? TimeProvider.System;
