@@ -1,5 +1,4 @@
 using System.Data.Common;
-using RedisLocking.Core.Requests.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 
@@ -48,10 +47,6 @@ internal static class CombinedCommit
 
         // A transaction interceptor expects to run before the commit, and can prevent it.
         if (checker.Interceptors.ForTransactions || !checker.CanCombine(transaction.Locks))
-            return false;
-
-        // An idempotent request can be retried if a separate check finds the connection broken, whereas this command would leave its outcome unknown.
-        if (CommitTracker.Current is not null)
             return false;
 
         // A token that was recorded in the transaction needs no further check. A matching row doesn't prove that a read before a rollback was protected.

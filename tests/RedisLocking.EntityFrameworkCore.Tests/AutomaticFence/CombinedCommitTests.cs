@@ -172,7 +172,7 @@ public sealed class CombinedCommitTests(Databases databases) : LockedShopTest(da
     }
 
     [Fact]
-    public async Task Idempotent_request_checks_its_token_before_it_sends_the_commit()
+    public async Task Idempotent_request_commits_with_its_check()
     {
         await using var app = await RetryApp.StartAsync(Database.Configure);
         int? combinedCommits = null;
@@ -185,7 +185,7 @@ public sealed class CombinedCommitTests(Databases databases) : LockedShopTest(da
             return StatusCodes.Status200OK;
         });
 
-        combinedCommits.ShouldBe(0);
+        combinedCommits.ShouldBe(1);
         await StockShouldBeAsync(99);
     }
 

@@ -37,7 +37,7 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
     }
 
     [Fact]
-    public async Task Connection_that_fails_while_the_fence_checks_a_commit_lets_the_retry_run()
+    public async Task Connection_that_fails_before_the_commit_lets_the_retry_run()
     {
         var (app, proxy) = await StartBehindProxyAsync();
 
