@@ -14,8 +14,8 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
 
         var counts = await trips.CountAsync();
 
-        // A guard costs one round trip. [Fenced] also verifies its transaction before the commit. An application-managed transaction records the token, marks
-        // itself before its first write, and checks the token, regardless of the number of locks. Each raw query has a separate check, because it might write.
+        // A guard costs one round trip. [Fenced] also verifies its transaction before the commit. An application-managed transaction records the token, and
+        // marks itself before its first write. Its commit carries the check. Each raw query has a separate check, because it might write.
         var extraRoundTrips = counts.Select(count => count.Fenced - count.Plain);
         extraRoundTrips.ShouldBe(
         [
@@ -23,7 +23,7 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
             1, // SqlFence with three locks and an idle limit
             1, // GuardAsync in EF Core
             3, // [Fenced]
-            3, // [Locked] with an application-managed transaction
+            2, // [Locked] with an application-managed transaction
             0, // A query and a save without a transaction, which carry the statements of the fence
             0, // The same under three locks
             11, // Ten FromSql reads
