@@ -4,7 +4,6 @@ using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Commits;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Fence;
 using RedisLocking.EntityFrameworkCore.Guards;
@@ -139,10 +138,13 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
     /// <inheritdoc cref="CommandFence.BeforeCommandAsync"/>
     private static async Task<CombinedCommand?> BeforeCommandAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
+        if (ContextState.From(eventData.Context) is not { } state)
+            return null;
+
         // The mark comes first, because the fence can send the command.
-        if (ContextMark.Find(eventData.Context) is { } mark)
-            await mark.BeforeCommandAsync(command, eventData, cancellationToken).ConfigureAwait(false);
-        if (ContextState.From(eventData.Context) is not { } state || state.Commands.TrySkip(eventData.CommandSource))
+        if (ContextState.FindMark(state.Context) is { } mark)
+            await mark.BeforeCommandAsync(command, eventData, state.HasRawSql, cancellationToken).ConfigureAwait(false);
+        if (state.Commands.TrySkip(eventData.CommandSource))
             return null;
 
         var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql)
@@ -186,7 +188,7 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
     private static async Task AfterNonQueryAsync(DbCommand command, DbContext? context, int changedRows)
     {
         await AfterCommandAsync(command, context).ConfigureAwait(false);
-        if (ContextMark.Find(context) is { } mark)
+        if (ContextState.FindMark(context) is { } mark)
             await mark.AfterNonQueryAsync(command, changedRows).ConfigureAwait(false);
     }
 
