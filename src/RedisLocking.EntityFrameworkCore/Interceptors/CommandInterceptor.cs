@@ -189,7 +189,7 @@ internal sealed class CommandInterceptor : FenceInterceptor, IDbCommandIntercept
     {
         await AfterCommandAsync(command, context).ConfigureAwait(false);
         if (ContextState.FindMark(context) is { } mark)
-            await mark.AfterNonQueryAsync(command, changedRows).ConfigureAwait(false);
+            await mark.AfterNonQueryAsync(changedRows).ConfigureAwait(false);
     }
 
     private static async Task AfterFailureAsync(DbCommand command, CommandEventData eventData, Exception? failure)

@@ -58,6 +58,8 @@ internal sealed class SaveInterceptor : FenceInterceptor, ISaveChangesIntercepto
         if (ContextState.From(context) is not { } state)
             return Task.CompletedTask;
 
+        ContextState.FindMark(context)?.ThrowIfRejected();
+
         // Reject the save here. If its command were rejected instead, EF Core would throw a DbUpdateException, which handlers often treat as a duplicate key.
         var isOtherContext = FencedHandlers.IsAnyRunning && state.Guarded is not { HasHandler: true };
         if (isOtherContext && state.Context.ChangeTracker.HasChanges())

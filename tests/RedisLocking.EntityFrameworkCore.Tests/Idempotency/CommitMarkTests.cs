@@ -34,6 +34,27 @@ public abstract class CommitMarkTests(Databases databases, Provider provider) : 
     }
 
     [Fact]
+    public async Task Rejected_changes_of_a_duplicate_are_not_left_for_a_save_after_the_request()
+    {
+        await (await StartAsync()).SendAsync("unlocked", Id, _key, BuyAndSucceedAsync);
+        var savedAfterward = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Exception? secondFailure = null;
+
+        var status = await (await StartAsync()).SendAsync("unlocked", Id, _key, async (context, db) =>
+        {
+            context.Response.OnStarting(async () => savedAfterward.SetResult(await db.SaveChangesAsync()));
+            _ = await Record.ExceptionAsync(() => BuyAsync(db));
+            secondFailure = await Record.ExceptionAsync(() => BuyAsync(db));
+            return Ok;
+        });
+
+        status.ShouldBe(Gone);
+        secondFailure.ShouldBeOfType<LockLostException>();
+        (await savedAfterward.Task.WithTestTimeout()).ShouldBe(0);
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
     public async Task Fenced_message_commits_the_mark_with_its_transaction()
     {
         var app = await StartAsync();

@@ -46,9 +46,9 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
         {
             foreach (var (command, send) in CreateCommands())
             {
-                // PostgreSQL commits the mark of a statement that finds no row, and only the store records that a retry can replace it.
-                var findsNoRow = command.Contains("no row", StringComparison.Ordinal) || command == "a concurrency conflict";
-                var mayBeRejected = findsNoRow && Database.Provider == Provider.PostgreSql;
+                // The mark of a statement without an effect can be committed, and only the store records that a retry can replace it.
+                var isStatement = command.Contains("no row", StringComparison.Ordinal) || command == "rejected raw SQL";
+                var mayBeRejected = isStatement || (command == "a concurrency conflict" && Database.Provider == Provider.PostgreSql);
                 var result = await RunAndThrowAsync(app, route, db => runAndEnd(db, send), restarted);
                 if (result is not ((Gone, 1, 0) or (Ok, 0, 1)) && !(mayBeRejected && result == (Gone, 0, 0)))
                     wrong.Add($"{command}, {ending}: {result}");

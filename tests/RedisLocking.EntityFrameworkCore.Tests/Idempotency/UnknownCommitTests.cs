@@ -1,3 +1,4 @@
+using System.Data;
 using Microsoft.AspNetCore.Http;
 using Npgsql;
 using RedisLocking.TestSupport;
@@ -139,6 +140,35 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
             db.Database.SqlQuery<int>($"UPDATE products SET stock = 0 WHERE id = {-Id} RETURNING stock").ToListAsync());
 
         result.ShouldBe((Gone, 0, 0));
+    }
+
+    [Theory]
+    [InlineData("query")]
+    [InlineData("output parameter")]
+    [InlineData("code block that commits")]
+    public async Task Raw_write_succeeds_and_its_duplicate_receives_410_after_a_loss_of_the_store(string form)
+    {
+        var update = $"UPDATE products SET stock = stock - 1 WHERE id = {Id}";
+        var returning = $"{update} RETURNING stock";
+        var block = $"DO $$ BEGIN {update}; COMMIT; END $$";
+        var key = Guid.NewGuid();
+
+        (await (await StartAsync()).SendAsync("unlocked", Id, key, WriteAsync)).ShouldBe(Ok);
+        (await (await StartAsync()).SendAsync("unlocked", Id, key, WriteAsync)).ShouldBe(Gone);
+
+        await StockShouldBeAsync(99);
+
+        async Task<int> WriteAsync(HttpContext context, ShopDb db)
+        {
+            var output = new NpgsqlParameter("stock", DbType.Int32) { Direction = ParameterDirection.Output };
+            if (form == "query")
+                (await db.Database.SqlQueryRaw<int>(returning).ToListAsync()).ShouldBe([99]);
+            else if (form == "output parameter")
+                await db.Database.ExecuteSqlRawAsync(returning, output);
+            else
+                await db.Database.ExecuteSqlRawAsync(block);
+            return Ok;
+        }
     }
 
     [Fact]
