@@ -6,6 +6,9 @@ namespace RedisLocking;
 /// </summary>
 internal interface IFencedTransaction
 {
+    /// <summary>Gets a value indicating whether the transaction has joined one that the application commits later.</summary>
+    bool IsJoined { get; }
+
     /// <summary>
     /// Verifies that no newer holder of the lock has written to the database. Subsequent reads see the data that previous holders committed.
     /// </summary>
@@ -19,6 +22,17 @@ internal interface IFencedTransaction
     /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
     /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
     Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Writes an "outcome unknown" response before the handler runs. If the handler commits prematurely through the underlying transaction, that response
+    /// keeps a duplicate request from running. The regular commit replaces or removes it.
+    /// </summary>
+    /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
+    /// <exception cref="InvalidOperationException">The transaction isn't in the database that duplicate requests read.</exception>
+    Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken);
+
+    /// <summary>Discards the handler's unsaved changes, which would fail the commit, unless its work would then be committed only in part.</summary>
+    void DiscardChangesIfNothingIsSaved();
 
     /// <summary>Commits the transaction. The commit can't be canceled, because its outcome would be unknown.</summary>
     Task CommitAsync();

@@ -8,6 +8,8 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// </summary>
 internal sealed class NoTransaction(IServiceProvider services) : IFencedTransaction
 {
+    public bool IsJoined => false;
+
     public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)
     {
         lease.ThrowIfLost();
@@ -23,4 +25,8 @@ internal sealed class NoTransaction(IServiceProvider services) : IFencedTransact
     }
 
     public Task CommitAsync() => Task.CompletedTask;
+
+    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void DiscardChangesIfNothingIsSaved() { }
 }

@@ -36,8 +36,8 @@ internal sealed class OpenTransaction
 
     public AfterCommitCallbacks AfterCommitCallbacks { get; } = new();
 
-    /// <inheritdoc cref="IJoinsTransactions.IsJoined"/>
-    public bool IsJoined => _database is IJoinsTransactions { IsJoined: true };
+    /// <inheritdoc cref="IFencedTransaction.IsJoined"/>
+    public bool IsJoined => _database.IsJoined;
 
     public bool HasCommitted { get; private set; }
 
@@ -88,16 +88,12 @@ internal sealed class OpenTransaction
         }
     }
 
-    /// <summary>
-    /// Writes an "outcome unknown" response if the database's transaction is an <see cref="IUnknownOutcomeMarker"/>. Otherwise, does nothing.
-    /// </summary>
-    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
+    /// <inheritdoc cref="IFencedTransaction.MarkOutcomeUnknownAsync"/>
     public async Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
     {
         try
         {
-            if (_database is IUnknownOutcomeMarker marker)
-                await marker.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
+            await _database.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && _leases is [var lease, ..])
         {
@@ -126,8 +122,8 @@ internal sealed class OpenTransaction
     /// <remarks>This has no effect after a nested request, because the changes might be ones that its handler has forgotten to save.</remarks>
     public void OnInputRejected()
     {
-        if (!_hasNestedRequests && _database is IDiscardsUnsavedChanges database)
-            database.DiscardChangesIfNothingIsSaved();
+        if (!_hasNestedRequests)
+            _database.DiscardChangesIfNothingIsSaved();
     }
 
     /// <summary>Prevents the commit, because a part of the work has failed.</summary>

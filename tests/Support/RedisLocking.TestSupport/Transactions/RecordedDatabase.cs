@@ -71,6 +71,12 @@ internal sealed class RecordedDatabase(IAnswerStore responseStore) : IAnswerStor
         private static string GetStepName(ILockLease part) =>
             part.Name.Value.StartsWith("idempotency:", StringComparison.Ordinal) ? "key" : part.Name.Value;
 
+        public bool IsJoined => false;
+
+        public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public void DiscardChangesIfNothingIsSaved() { }
+
         public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default) =>
             database.StepAsync($"{prefix}guard {string.Join('+', lease.Parts.DefaultIfEmpty(lease).Select(GetStepName))}");
 
