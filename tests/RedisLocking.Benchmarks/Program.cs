@@ -45,6 +45,9 @@ if (args is [SignUpApp.Verb, var guard, var work, .. var hostSettings])
 IScenario[] scenarios =
 [
     RegistrationScenario.Readme, RegistrationScenario.Variants,
+#if EFCORE10
+    RegistrationScenario.MariaDb,
+#endif
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
     new ArrivalsScenario(), new HandoffScenario(), new IdleScenario(), new FailedAcquireScenario(), new HeldScenario(),
     new MultiScenario(), new CartScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),

@@ -15,7 +15,8 @@ internal static class CommandLineParser
     private const int MaxRate = 10_000;
     private const int MaxSeconds = 600;
 
-    private static readonly string[] ScenariosWithCaseFilter = ["registration", "variants", "pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
+    private static readonly string[] ScenariosWithCaseFilter =
+        ["registration", "variants", "mariadb", "pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
@@ -30,7 +31,7 @@ internal static class CommandLineParser
           --latency MS       time added to a round trip in network cases    (1 to 100, default 1)
           --rounds N         number of rounds for each participant          (1 to 100, default 4)
           --workers N,N,…    concurrency levels (1 to 4096 each), in pair, request and service (default 1,64), refuse (default 1),
-                             and registration and variants (default 1,32)
+                             and registration, variants and mariadb (default 1,32)
           --quick            shorter rounds: shows that everything runs, not how fast
           --json             print one JSON object per line and nothing else
           --page FILE        also replace the tables of these scenarios in a Markdown page

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Medallion.Threading.Redis;
+using Microsoft.EntityFrameworkCore;
 using RedLockNet.SERedis;
 using StackExchange.Redis;
 
@@ -23,6 +24,7 @@ internal static class RunDescription
             $"{Environment.ProcessorCount} × {GetProcessorName()}, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.",
             server.TryGetValue("valkey_version", out var valkey) ? $"Valkey {valkey}," : $"Redis {server["redis_version"]},",
             $"{DescribePackage<ConnectionMultiplexer>("StackExchange.Redis")},",
+            $"{DescribePackage<DbContext>("EF Core")},",
             $"{DescribePackage<IdempotentAPI.Core.Idempotency>("IdempotentAPI")},",
             $"{DescribePackage<RedisDistributedLock>("DistributedLock.Redis")}, {DescribePackage<RedLockFactory>("RedLock.net")}{etcd}.",
             $"Rounds: {run.Options.Rounds}, {(run.Options.Quick ? "too short for figures" : "after the warm-up")}.",

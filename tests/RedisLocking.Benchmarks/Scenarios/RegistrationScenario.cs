@@ -35,11 +35,16 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
             new("transaction behavior", RegistrationWork.TransactionBehavior),
             new("three rows", RegistrationWork.ThreeRows),
             new("read only", RegistrationWork.ReadOnly),
-#if EFCORE10
-            new("MariaDB", RegistrationWork.Endpoint, DatabaseKind.MariaDb),
-#endif
             new("SQLite", RegistrationWork.Endpoint, DatabaseKind.Sqlite),
         ]);
+
+#if EFCORE10
+    public static RegistrationScenario MariaDb { get; } = new(
+        "mariadb",
+        "the registration on MariaDB",
+        TimeSpan.FromSeconds(75),
+        [new("MariaDB", RegistrationWork.Endpoint, DatabaseKind.MariaDb)]);
+#endif
 
     public string Name => name;
 
