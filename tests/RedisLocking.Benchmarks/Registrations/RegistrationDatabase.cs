@@ -1,5 +1,7 @@
+using System.Globalization;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Npgsql;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.TestSupport;
 
@@ -32,6 +34,9 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
     /// <summary>Configures a context to use the database with the specified name.</summary>
     public abstract void Configure(DbContextOptionsBuilder options, string name);
 
+    /// <summary>Returns the CPU time of the server's running processes. Returns NaN except for PostgreSQL on Linux.</summary>
+    public virtual Task<double> ReadCpuMicrosecondsAsync() => Task.FromResult(double.NaN);
+
     public async ValueTask DisposeAsync()
     {
         Network?.Dispose();
@@ -45,7 +50,36 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
         public override void Configure(DbContextOptionsBuilder options, string name) =>
             options.UseNpgsql($"{server.ConnectionString};Port={Network!.Port};Database={name}");
 
+        public override async Task<double> ReadCpuMicrosecondsAsync()
+        {
+            if (!OperatingSystem.IsLinux())
+                return double.NaN;
+
+            // An autovacuum worker can exit during a turn, which would subtract its time.
+            const string sql = "SELECT array_agg(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND backend_type <> 'autovacuum worker'";
+            await using var connection = new NpgsqlConnection(server.ConnectionString);
+            await connection.OpenAsync();
+            await using var command = new NpgsqlCommand(sql, connection);
+            var processIds = (int[])(await command.ExecuteScalarAsync())!;
+            return processIds.Sum(ReadCpuNanoseconds) / 1000.0;
+        }
+
         protected override ValueTask DeleteAsync() => server.DisposeAsync();
+
+        // Process.TotalProcessorTime has a resolution of 10 ms, which is more than one connection uses in a turn.
+        private static long ReadCpuNanoseconds(int processId)
+        {
+            try
+            {
+                var fields = File.ReadAllText($"/proc/{processId}/schedstat").Split(' ');
+                return long.Parse(fields[0], CultureInfo.InvariantCulture);
+            }
+            catch (IOException)
+            {
+                // The connection was closed after the query.
+                return 0;
+            }
+        }
     }
 
 #if EFCORE10

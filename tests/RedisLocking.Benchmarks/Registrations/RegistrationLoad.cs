@@ -9,19 +9,21 @@ namespace RedisLocking.Benchmarks.Registrations;
 /// <param name="CpuMicroseconds">The CPU time.</param>
 /// <param name="Exceptions">The exceptions that were thrown, even if they were caught.</param>
 /// <param name="RoundTrips">The round trips to the database server, or zero if there's no server.</param>
-internal sealed record RegistrationTurn(LoadResult Load, double CpuMicroseconds, double Exceptions, double RoundTrips);
+/// <param name="Servers">The CPU time of the servers.</param>
+internal sealed record RegistrationTurn(LoadResult Load, double CpuMicroseconds, double Exceptions, double RoundTrips, ServerCpuTimes Servers);
 
 /// <summary>Sends registrations from concurrent callers. Each request has a new address, so no two requests conflict.</summary>
-/// <param name="database">The proxy of the database server, or null if there's no server.</param>
+/// <param name="database">The database of the applications.</param>
+/// <param name="redis">A connection to the Redis server of the applications.</param>
 /// <param name="work">The work of each request.</param>
 /// <param name="callers">The number of callers, each of which waits for its response before it sends the next request.</param>
 /// <param name="stop">A token that stops waiting for the callers.</param>
-internal sealed class RegistrationLoad(LatencyProxy? database, RegistrationWork work, int callers, CancellationToken stop)
+internal sealed class RegistrationLoad(RegistrationDatabase database, RedisClient redis, RegistrationWork work, int callers, CancellationToken stop)
 {
     private readonly string _path = RegistrationEndpoints.GetPath(work);
     private long _exceptions;
 
-    private long RoundTrips => database?.DelayedChunks ?? 0;
+    private long RoundTrips => database.Network?.DelayedChunks ?? 0;
 
     public async Task<RegistrationTurn> RunTurnAsync(RegistrationApp app, TimeSpan length)
     {
@@ -41,6 +43,7 @@ internal sealed class RegistrationLoad(LatencyProxy? database, RegistrationWork 
 
     private async Task<RegistrationTurn> MeasureAsync(HttpConnection[] connections, TimeSpan length)
     {
+        var serversBefore = await ServerCpuTimes.ReadAsync(database, redis);
         var cpuBefore = Environment.CpuUsage.TotalTime;
         var exceptionsBefore = _exceptions;
         var roundTripsBefore = RoundTrips;
@@ -49,7 +52,9 @@ internal sealed class RegistrationLoad(LatencyProxy? database, RegistrationWork 
         var exceptions = _exceptions - exceptionsBefore;
         var roundTrips = RoundTrips - roundTripsBefore;
         double requests = load.Operations;
-        return new RegistrationTurn(load, cpu.TotalMicroseconds / requests, exceptions / requests, roundTrips / requests);
+        var serversAfter = await ServerCpuTimes.ReadAsync(database, redis);
+        var servers = serversAfter.GetAverageSince(serversBefore, requests);
+        return new RegistrationTurn(load, cpu.TotalMicroseconds / requests, exceptions / requests, roundTrips / requests, servers);
     }
 
     private async Task<long> SendAsync(HttpConnection connection, TurnClock clock)

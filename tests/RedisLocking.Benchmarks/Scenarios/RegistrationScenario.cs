@@ -83,7 +83,7 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
 
             foreach (var registration in registrations)
             {
-                await foreach (var measurement in MeasureAsync(run, database, participants, registration))
+                await foreach (var measurement in MeasureAsync(run, database, redis, participants, registration))
                     yield return measurement;
             }
         }
@@ -95,27 +95,29 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
     }
 
     private async IAsyncEnumerable<Measurement> MeasureAsync(
-        BenchmarkRun run, RegistrationDatabase database, List<Participant> participants, RegistrationCase registration)
+        BenchmarkRun run, RegistrationDatabase database, RedisClient redis, List<Participant> participants, RegistrationCase registration)
     {
         // One warm-up serves all numbers of callers. It uses the highest, so that it also fills the connection pools.
         var callerCounts = GetCallerCounts(run, registration).ToArray();
-        var warmUpLoad = new RegistrationLoad(database.Network, registration.Work, callerCounts.Max(), run.Stop);
+        var warmUpLoad = new RegistrationLoad(database, redis, registration.Work, callerCounts.Max(), run.Stop);
         await run.WarmUpAsync(MaxWarmUp, CreateTurns(participants, warmUpLoad, run.GetTurnDuration(seconds: 0.5, quickSeconds: 0.1)));
 
         foreach (var callers in callerCounts)
         {
-            var load = new RegistrationLoad(database.Network, registration.Work, callers, run.Stop);
+            var load = new RegistrationLoad(database, redis, registration.Work, callers, run.Stop);
             var candidates = CreateTurns(participants, load, run.GetTurnDuration(seconds: 0.35, quickSeconds: 0.1));
             var rounds = await run.AlternateWithoutWarmUpAsync(turnsInRound: 1, candidates);
             var measurement = new Measurement(Name, GetTitle(registration, callers), "requests/s");
             foreach (var (participant, turns) in participants.Zip(rounds))
             {
-                measurement.Add(
-                    participant.Title,
-                    turns.Select(turn => turn.Load).ToArray(),
+                (string, double)[] columns =
+                [
                     ("CPU µs", turns.Median(turn => turn.CpuMicroseconds)),
+                    .. ServerCpuTimes.GetColumns(turns.Select(turn => turn.Servers)),
                     ("exceptions", turns.Median(turn => turn.Exceptions)),
-                    ("round trips", turns.Median(turn => turn.RoundTrips)));
+                    ("round trips", turns.Median(turn => turn.RoundTrips)),
+                ];
+                measurement.Add(participant.Title, turns.Select(turn => turn.Load).ToArray(), columns);
             }
 
             yield return measurement;
