@@ -28,12 +28,13 @@ internal sealed class HttpConnection : IDisposable
     }
 
     /// <summary>Sends a request and reads its response.</summary>
-    public async Task<ParsedResponse> SendAsync(string method, string path, string json = "")
+    public async Task<ParsedResponse> SendAsync(string method, string path, string json = "", string? idempotencyKey = null)
     {
         var contentTypeHeader = json.Length == 0 ? "" : "Content-Type: application/json\r\n";
+        var keyHeader = idempotencyKey is null ? "" : $"Idempotency-Key: {idempotencyKey}\r\n";
         var request = string.Create(
             CultureInfo.InvariantCulture,
-            $"{method} {path} HTTP/1.1\r\nHost: {_host}\r\n{contentTypeHeader}Content-Length: {json.Length}\r\n\r\n{json}");
+            $"{method} {path} HTTP/1.1\r\nHost: {_host}\r\n{contentTypeHeader}{keyHeader}Content-Length: {json.Length}\r\n\r\n{json}");
         await _socket.SendAsync(Encoding.ASCII.GetBytes(request));
 
         _length = 0;

@@ -24,20 +24,18 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
             .AddBehavior<IPipelineBehavior<AddUser, bool>, TransactionBehavior<AddUser>>()
             .AddBehavior<IPipelineBehavior<LockedAddUser, bool>, TransactionBehavior<LockedAddUser>>());
 
-        var usesAttributes = guard is RegistrationGuard.Locked or RegistrationGuard.LockedWithFence;
-        if (usesAttributes)
+        var hasFence = guard is RegistrationGuard.LockedWithFence or RegistrationGuard.IdempotentWithFence or RegistrationGuard.FenceOnly;
+        var usesLibrary = hasFence || guard is RegistrationGuard.Locked or RegistrationGuard.Idempotent;
+        if (usesLibrary)
             AddLocks(builder, redis.Endpoint, keyPrefix);
-        if (guard is RegistrationGuard.LockedWithFence)
+        if (hasFence)
             builder.AddFence<ShopDb>();
 
         var app = builder.Build();
         await using (var scope = app.Services.CreateAsyncScope())
             await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
 
-        if (usesAttributes)
-            RegistrationEndpoints.MapWithAttributes(app);
-        else
-            RegistrationEndpoints.MapWithManualLock(app, new ManualLock(guard, redis.Database, keyPrefix));
+        MapEndpoints(app, guard, new ManualLock(guard, redis.Database, keyPrefix));
         await app.StartAsync();
         return new RegistrationApp(app);
     }
@@ -46,6 +44,25 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
     {
         await app.StopAsync();
         await app.DisposeAsync();
+    }
+
+    private static void MapEndpoints(WebApplication app, RegistrationGuard guard, ManualLock manualLock)
+    {
+        switch (guard)
+        {
+            case RegistrationGuard.Locked or RegistrationGuard.LockedWithFence:
+                RegistrationEndpoints.MapWithAttributes(app);
+                break;
+            case RegistrationGuard.Idempotent or RegistrationGuard.IdempotentWithFence:
+                RegistrationEndpoints.MapIdempotentInsert(app);
+                break;
+            case RegistrationGuard.FenceOnly:
+                RegistrationEndpoints.MapInsert(app);
+                break;
+            default:
+                RegistrationEndpoints.MapWithManualLock(app, manualLock);
+                break;
+        }
     }
 
     // As in the README, the library creates its connection from a connection string.

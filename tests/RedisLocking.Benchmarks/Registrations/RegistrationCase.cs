@@ -4,7 +4,11 @@ namespace RedisLocking.Benchmarks.Registrations;
 /// <param name="Title">The title, without the number of callers.</param>
 /// <param name="Work">The work of each request.</param>
 /// <param name="Database">The database that stores the users.</param>
-internal sealed record RegistrationCase(string Title, RegistrationWork Work, DatabaseKind Database = DatabaseKind.PostgreSql);
+internal sealed record RegistrationCase(string Title, RegistrationWork Work, DatabaseKind Database = DatabaseKind.PostgreSql)
+{
+    /// <summary>Gets the participants. Ratios are relative to the first one. Cases with the same list share their applications.</summary>
+    public IReadOnlyList<RegistrationGuard> Guards { get; init; } = RegistrationGuards.GetLocks(Database);
+}
 
 /// <summary>Specifies how an application prevents duplicate registrations.</summary>
 internal enum RegistrationGuard
@@ -20,6 +24,15 @@ internal enum RegistrationGuard
 
     /// <summary>A lock that the endpoint acquires with DistributedLock.</summary>
     DistributedLock,
+
+    /// <summary><c>[Idempotent]</c> and <c>AddFence</c>.</summary>
+    IdempotentWithFence,
+
+    /// <summary><c>[Idempotent]</c> alone.</summary>
+    Idempotent,
+
+    /// <summary><c>AddFence</c> and an endpoint without an attribute.</summary>
+    FenceOnly,
 
     None,
 }
@@ -41,6 +54,9 @@ internal enum RegistrationWork
 
     /// <summary>The endpoint only checks that the address is unused.</summary>
     ReadOnly,
+
+    /// <summary>The endpoint inserts a user without a query. The request has a new idempotency key.</summary>
+    Insert,
 }
 
 internal enum DatabaseKind

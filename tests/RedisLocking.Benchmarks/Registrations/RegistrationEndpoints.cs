@@ -35,11 +35,23 @@ internal static class RegistrationEndpoints
         Task<IResult> RunAsync(User user, ShopDb db, Func<Task<bool>> work) => RespondAsync(manualLock.RunAsync(user, db, work));
     }
 
+    public static void MapIdempotentInsert(IEndpointRouteBuilder app) =>
+        Map(app, RegistrationWork.Insert, [Idempotent(RequireKey = true)] (User user, ShopDb db) => InsertAsync(user, db));
+
+    public static void MapInsert(IEndpointRouteBuilder app) => Map(app, RegistrationWork.Insert, (User user, ShopDb db) => InsertAsync(user, db));
+
     private static void Map(IEndpointRouteBuilder app, RegistrationWork work, Delegate handler) => app.MapPost(GetPath(work), handler);
 
     private static async Task<IResult> RespondAsync(Task<bool> wasUnused) => await wasUnused ? Results.NoContent() : Results.BadRequest();
 
     private static async Task<bool> IsUnusedAsync(User user, ShopDb db) => !await db.IsRegisteredAsync(user.Email);
+
+    private static async Task<IResult> InsertAsync(User user, ShopDb db)
+    {
+        db.Add(new User(0, user.Email));
+        await db.SaveChangesAsync();
+        return Results.NoContent();
+    }
 
     private static async Task<bool> RegisterAsync(User user, ShopDb db)
     {

@@ -25,6 +25,9 @@ internal sealed class RegistrationLoad(RegistrationDatabase database, RedisClien
 
     private long RoundTrips => database.Network?.DelayedChunks ?? 0;
 
+    /// <summary>Returns the JSON of a user with a new address.</summary>
+    public static string CreateBody() => $$"""{"email":"{{Guid.NewGuid():N}}@example.com"}""";
+
     public async Task<RegistrationTurn> RunTurnAsync(RegistrationApp app, TimeSpan length)
     {
         var connections = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => HttpConnection.OpenAsync(app.Address)));
@@ -62,7 +65,8 @@ internal sealed class RegistrationLoad(RegistrationDatabase database, RedisClien
         var requests = 0L;
         for (; clock.IsRunning; requests++)
         {
-            var response = await connection.SendAsync("POST", _path, $$"""{"email":"{{Guid.NewGuid():N}}@example.com"}""");
+            var idempotencyKey = work == RegistrationWork.Insert ? Guid.NewGuid().ToString() : null;
+            var response = await connection.SendAsync("POST", _path, CreateBody(), idempotencyKey);
             if (response.Status != StatusCodes.Status204NoContent)
                 throw new InvalidOperationException($"{_path} returned {response.Status} for an unused address.");
         }

@@ -1,5 +1,4 @@
 using RedisLocking.Benchmarks.Harness;
-using RedisLocking.Benchmarks.Participants;
 using RedisLocking.Benchmarks.Registrations;
 using RedisLocking.Benchmarks.Reporting;
 
@@ -12,15 +11,6 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
 
     private static readonly int[] DefaultCallers = [1, 32];
 
-    private static readonly (string Title, RegistrationGuard Guard)[] Guards =
-    [
-        ("[Locked], AddFence", RegistrationGuard.LockedWithFence),
-        ("[Locked]", RegistrationGuard.Locked),
-        ("advisory lock", RegistrationGuard.AdvisoryLock),
-        (DistributedLockParticipant.Title, RegistrationGuard.DistributedLock),
-        ("no lock", RegistrationGuard.None),
-    ];
-
     public static RegistrationScenario Readme { get; } = new(
         "registration",
         "the README's registration on PostgreSQL, from end to end",
@@ -30,12 +20,14 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
     public static RegistrationScenario Variants { get; } = new(
         "variants",
         "the registration with other handlers and databases",
-        TimeSpan.FromSeconds(135),
+        TimeSpan.FromSeconds(180),
         [
             new("transaction behavior", RegistrationWork.TransactionBehavior),
             new("three rows", RegistrationWork.ThreeRows),
             new("read only", RegistrationWork.ReadOnly),
+            new("idempotent", RegistrationWork.Insert) { Guards = RegistrationGuards.Idempotency },
             new("SQLite", RegistrationWork.Endpoint, DatabaseKind.Sqlite),
+            new("SQLite, idempotent", RegistrationWork.Insert, DatabaseKind.Sqlite) { Guards = RegistrationGuards.Idempotency },
         ]);
 
 #if EFCORE10
@@ -43,7 +35,10 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
         "mariadb",
         "the registration on MariaDB",
         TimeSpan.FromSeconds(75),
-        [new("MariaDB", RegistrationWork.Endpoint, DatabaseKind.MariaDb)]);
+        [
+            new("MariaDB", RegistrationWork.Endpoint, DatabaseKind.MariaDb),
+            new("MariaDB, idempotent", RegistrationWork.Insert, DatabaseKind.MariaDb) { Guards = RegistrationGuards.Idempotency },
+        ]);
 #endif
 
     public string Name => name;
@@ -54,9 +49,9 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
 
     public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) => cases
         .Where(registration => GetCallerCounts(run, registration).Any())
-        .GroupBy(registration => registration.Database)
+        .GroupBy(registration => (registration.Database, registration.Guards))
         .ToAsyncEnumerable()
-        .SelectMany(group => RunOnDatabaseAsync(run, group.Key, group));
+        .SelectMany(group => RunGroupAsync(run, group.Key.Database, group.Key.Guards, group));
 
     private static string GetTitle(RegistrationCase registration, int callers) => $"{registration.Title}, {callers} {(callers == 1 ? "caller" : "callers")}";
 
@@ -70,16 +65,16 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
     private static Func<Task<RegistrationTurn>>[] CreateTurns(List<Participant> participants, RegistrationLoad load, TimeSpan length) =>
         [.. participants.Select(participant => (Func<Task<RegistrationTurn>>)(() => load.RunTurnAsync(participant.App, length)))];
 
-    private async IAsyncEnumerable<Measurement> RunOnDatabaseAsync(BenchmarkRun run, DatabaseKind kind, IEnumerable<RegistrationCase> registrations)
+    private async IAsyncEnumerable<Measurement> RunGroupAsync(
+        BenchmarkRun run, DatabaseKind kind, IReadOnlyList<RegistrationGuard> guards, IEnumerable<RegistrationCase> registrations)
     {
         await using var redis = await RedisClient.OpenAsync(run.Network?.Endpoint ?? run.Endpoint);
         await using var database = await RegistrationDatabase.StartAsync(kind, run.Options.Latency);
-        var guards = Guards.Where(candidate => candidate.Guard != RegistrationGuard.AdvisoryLock || kind == DatabaseKind.PostgreSql);
         var participants = new List<Participant>();
         try
         {
-            foreach (var (title, guard) in guards)
-                participants.Add(new Participant(title, await RegistrationApp.StartAsync(guard, database, redis, run.KeyPrefix)));
+            foreach (var guard in guards)
+                participants.Add(new Participant(guard.GetTitle(), await RegistrationApp.StartAsync(guard, database, redis, run.KeyPrefix)));
 
             foreach (var registration in registrations)
             {
