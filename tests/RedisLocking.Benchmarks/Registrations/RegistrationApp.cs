@@ -1,6 +1,7 @@
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Benchmarks.Harness;
@@ -33,7 +34,7 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
 
         var app = builder.Build();
         await using (var scope = app.Services.CreateAsyncScope())
-            await scope.ServiceProvider.GetRequiredService<ShopDb>().Database.EnsureCreatedAsync();
+            await CreateDatabaseAsync(scope.ServiceProvider.GetRequiredService<ShopDb>(), guard);
 
         MapEndpoints(app, guard, new ManualLock(guard, redis.Database, keyPrefix));
         await app.StartAsync();
@@ -44,6 +45,14 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
     {
         await app.StopAsync();
         await app.DisposeAsync();
+    }
+
+    private static async Task CreateDatabaseAsync(ShopDb db, RegistrationGuard guard)
+    {
+        var isCreated = await db.Database.EnsureCreatedAsync();
+        var needsUniqueIndex = guard is RegistrationGuard.UniqueIndex;
+        if (isCreated && needsUniqueIndex)
+            await db.Database.ExecuteSqlAsync($"""DROP INDEX "IX_Users_Email"; CREATE UNIQUE INDEX ON "Users" ("Email")""");
     }
 
     private static void MapEndpoints(WebApplication app, RegistrationGuard guard, ManualLock manualLock)

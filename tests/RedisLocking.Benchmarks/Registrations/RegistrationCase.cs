@@ -22,6 +22,12 @@ internal enum RegistrationGuard
     /// <summary>A transaction that calls PostgreSQL's <c>pg_advisory_xact_lock</c>.</summary>
     AdvisoryLock,
 
+    /// <summary>The same transaction, without the savepoint that EF Core creates around a save by default.</summary>
+    AdvisoryLockWithoutSavepoint,
+
+    /// <summary>A unique index. The endpoint catches the exception of a rejected save.</summary>
+    UniqueIndex,
+
     /// <summary>A lock that the endpoint acquires with DistributedLock.</summary>
     DistributedLock,
 

@@ -6,8 +6,11 @@ namespace RedisLocking.Benchmarks.Registrations;
 /// <summary>Provides the titles of the guards, and the groups that are compared with each other.</summary>
 internal static class RegistrationGuards
 {
-    private static readonly RegistrationGuard[] PostgreSqlLocks = [LockedWithFence, Locked, AdvisoryLock, DistributedLock, None];
+    private static readonly RegistrationGuard[] PostgreSqlLocks = [LockedWithFence, Locked, AdvisoryLock, AdvisoryLockWithoutSavepoint, DistributedLock, None];
     private static readonly RegistrationGuard[] RedisLocks = [LockedWithFence, Locked, DistributedLock, None];
+
+    public static IReadOnlyList<RegistrationGuard> Registration { get; } =
+        [LockedWithFence, Locked, AdvisoryLock, AdvisoryLockWithoutSavepoint, DistributedLock, UniqueIndex, None];
 
     public static IReadOnlyList<RegistrationGuard> Idempotency { get; } = [IdempotentWithFence, Idempotent, FenceOnly];
 
@@ -18,6 +21,8 @@ internal static class RegistrationGuards
         LockedWithFence => "[Locked], AddFence",
         Locked => "[Locked]",
         AdvisoryLock => "advisory lock",
+        AdvisoryLockWithoutSavepoint => "advisory lock, no savepoint",
+        UniqueIndex => "unique index",
         DistributedLock => DistributedLockParticipant.Title,
         IdempotentWithFence => "[Idempotent], AddFence",
         Idempotent => "[Idempotent]",

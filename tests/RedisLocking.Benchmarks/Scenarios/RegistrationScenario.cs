@@ -14,8 +14,11 @@ internal sealed class RegistrationScenario(string name, string summary, TimeSpan
     public static RegistrationScenario Readme { get; } = new(
         "registration",
         "the README's registration on PostgreSQL, from end to end",
-        TimeSpan.FromSeconds(75),
-        [new("endpoint", RegistrationWork.Endpoint), new("MediatR", RegistrationWork.MediatR)]);
+        TimeSpan.FromSeconds(90),
+        [
+            new("endpoint", RegistrationWork.Endpoint) { Guards = RegistrationGuards.Registration },
+            new("MediatR", RegistrationWork.MediatR) { Guards = RegistrationGuards.Registration },
+        ]);
 
     public static RegistrationScenario Variants { get; } = new(
         "variants",
