@@ -44,7 +44,7 @@ if (args is [SignUpApp.Verb, var guard, var work, .. var hostSettings])
 
 IScenario[] scenarios =
 [
-    RegistrationScenario.Readme, RegistrationScenario.Variants,
+    new ConflictScenario(), RegistrationScenario.Readme, RegistrationScenario.Variants,
 #if EFCORE10
     RegistrationScenario.MariaDb,
 #endif

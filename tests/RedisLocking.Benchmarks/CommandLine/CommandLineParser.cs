@@ -16,7 +16,7 @@ internal static class CommandLineParser
     private const int MaxSeconds = 600;
 
     private static readonly string[] ScenariosWithCaseFilter =
-        ["registration", "variants", "mariadb", "pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
+        ["conflicts", "registration", "variants", "mariadb", "pair", "mutex", "semaphore", "rw", "carts", "request", "burst"];
 
     public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Benchmarks.Conflicts;
 using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Registrations;
@@ -13,13 +14,18 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
 {
     public Uri Address { get; } = new(app.Urls.Single());
 
-    public static async Task<RegistrationApp> StartAsync(RegistrationGuard guard, RegistrationDatabase database, RedisClient redis, string keyPrefix)
+    public static string GetDatabaseName(RegistrationGuard guard) => $"shop_{guard}";
+
+    public static Task<RegistrationApp> StartAsync(RegistrationGuard guard, RegistrationDatabase database, RedisClient redis, string keyPrefix) =>
+        StartAsync(guard, options => database.Configure(options, GetDatabaseName(guard)), redis, keyPrefix);
+
+    public static async Task<RegistrationApp> StartAsync(
+        RegistrationGuard guard, Action<DbContextOptionsBuilder> configureDatabase, RedisClient redis, string keyPrefix)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        var databaseName = $"shop_{guard}";
-        builder.Services.AddDbContext<ShopDb>(options => database.Configure(options, databaseName));
+        builder.Services.AddDbContext<ShopDb>(configureDatabase);
         builder.Services.AddMediatR(configuration => configuration
             .RegisterServicesFromAssemblyContaining<RegistrationApp>()
             .AddBehavior<IPipelineBehavior<AddUser, bool>, TransactionBehavior<AddUser>>()
@@ -50,7 +56,7 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
     private static async Task CreateDatabaseAsync(ShopDb db, RegistrationGuard guard)
     {
         var isCreated = await db.Database.EnsureCreatedAsync();
-        var needsUniqueIndex = guard is RegistrationGuard.UniqueIndex;
+        var needsUniqueIndex = guard is RegistrationGuard.UniqueIndex or RegistrationGuard.InsertOnConflict;
         if (isCreated && needsUniqueIndex)
             await db.Database.ExecuteSqlAsync($"""DROP INDEX "IX_Users_Email"; CREATE UNIQUE INDEX ON "Users" ("Email")""");
     }
@@ -61,6 +67,7 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
         {
             case RegistrationGuard.Locked or RegistrationGuard.LockedWithFence:
                 RegistrationEndpoints.MapWithAttributes(app);
+                ConflictEndpoints.MapWithAttributes(app);
                 break;
             case RegistrationGuard.Idempotent or RegistrationGuard.IdempotentWithFence:
                 RegistrationEndpoints.MapIdempotentInsert(app);
@@ -70,6 +77,7 @@ internal sealed class RegistrationApp(WebApplication app) : IAsyncDisposable
                 break;
             default:
                 RegistrationEndpoints.MapWithManualLock(app, manualLock);
+                ConflictEndpoints.MapWithManualLock(app, guard, manualLock);
                 break;
         }
     }

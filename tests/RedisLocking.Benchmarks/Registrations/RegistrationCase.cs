@@ -10,7 +10,7 @@ internal sealed record RegistrationCase(string Title, RegistrationWork Work, Dat
     public IReadOnlyList<RegistrationGuard> Guards { get; init; } = RegistrationGuards.GetLocks(Database);
 }
 
-/// <summary>Specifies how an application prevents duplicate registrations.</summary>
+/// <summary>Specifies how an application prevents duplicate registrations or lost purchases.</summary>
 internal enum RegistrationGuard
 {
     /// <summary><c>[Locked]</c> and <c>AddFence</c>.</summary>
@@ -27,6 +27,12 @@ internal enum RegistrationGuard
 
     /// <summary>A unique index. The endpoint catches the exception of a rejected save.</summary>
     UniqueIndex,
+
+    /// <summary>A unique index, and <c>INSERT … ON CONFLICT DO NOTHING</c> instead of the query and the save.</summary>
+    InsertOnConflict,
+
+    /// <summary>A transaction without a savepoint that reads the product with <c>SELECT … FOR UPDATE</c>.</summary>
+    RowLock,
 
     /// <summary>A lock that the endpoint acquires with DistributedLock.</summary>
     DistributedLock,

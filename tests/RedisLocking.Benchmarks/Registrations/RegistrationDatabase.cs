@@ -34,6 +34,9 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
     /// <summary>Configures a context to use the database with the specified name.</summary>
     public abstract void Configure(DbContextOptionsBuilder options, string name);
 
+    /// <summary>Returns the connection string of the database with the specified name.</summary>
+    public abstract string GetConnectionString(string name);
+
     /// <summary>Returns the CPU time of the server's running processes. Returns NaN except for PostgreSQL on Linux.</summary>
     public virtual Task<double> ReadCpuMicrosecondsAsync() => Task.FromResult(double.NaN);
 
@@ -47,8 +50,9 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
 
     private sealed class PostgreSql(PostgresServer server) : RegistrationDatabase
     {
-        public override void Configure(DbContextOptionsBuilder options, string name) =>
-            options.UseNpgsql($"{server.ConnectionString};Port={Network!.Port};Database={name}");
+        public override void Configure(DbContextOptionsBuilder options, string name) => options.UseNpgsql(GetConnectionString(name));
+
+        public override string GetConnectionString(string name) => $"{server.ConnectionString};Port={Network!.Port};Database={name}";
 
         public override async Task<double> ReadCpuMicrosecondsAsync()
         {
@@ -87,8 +91,9 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
     {
         private readonly ServerVersion _version = ServerVersion.AutoDetect(server.ConnectionString);
 
-        public override void Configure(DbContextOptionsBuilder options, string name) =>
-            options.UseMySql($"{server.ConnectionString};Port={Network!.Port};Database={name}", _version);
+        public override void Configure(DbContextOptionsBuilder options, string name) => options.UseMySql(GetConnectionString(name), _version);
+
+        public override string GetConnectionString(string name) => $"{server.ConnectionString};Port={Network!.Port};Database={name}";
 
         protected override ValueTask DeleteAsync() => server.DisposeAsync();
     }
@@ -98,8 +103,9 @@ internal abstract class RegistrationDatabase : IAsyncDisposable
     {
         private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("redis-locking-sqlite-");
 
-        public override void Configure(DbContextOptionsBuilder options, string name) =>
-            options.UseSqlite($"Data Source={Path.Combine(_directory.FullName, name)}.db");
+        public override void Configure(DbContextOptionsBuilder options, string name) => options.UseSqlite(GetConnectionString(name));
+
+        public override string GetConnectionString(string name) => $"Data Source={Path.Combine(_directory.FullName, name)}.db";
 
         protected override ValueTask DeleteAsync()
         {

@@ -40,9 +40,19 @@ internal static class RegistrationEndpoints
 
     public static void MapInsert(IEndpointRouteBuilder app) => Map(app, RegistrationWork.Insert, (User user, ShopDb db) => InsertAsync(user, db));
 
-    private static void Map(IEndpointRouteBuilder app, RegistrationWork work, Delegate handler) => app.MapPost(GetPath(work), handler);
+    public static async Task<IResult> RespondAsync(Task<bool> wasUnused) => await wasUnused ? Results.NoContent() : Results.BadRequest();
 
-    private static async Task<IResult> RespondAsync(Task<bool> wasUnused) => await wasUnused ? Results.NoContent() : Results.BadRequest();
+    public static async Task<bool> RegisterAsync(User user, ShopDb db)
+    {
+        if (await db.IsRegisteredAsync(user.Email))
+            return false;
+
+        db.Add(new User(0, user.Email));
+        await db.SaveChangesAsync();
+        return true;
+    }
+
+    private static void Map(IEndpointRouteBuilder app, RegistrationWork work, Delegate handler) => app.MapPost(GetPath(work), handler);
 
     private static async Task<bool> IsUnusedAsync(User user, ShopDb db) => !await db.IsRegisteredAsync(user.Email);
 
@@ -51,16 +61,6 @@ internal static class RegistrationEndpoints
         db.Add(new User(0, user.Email));
         await db.SaveChangesAsync();
         return Results.NoContent();
-    }
-
-    private static async Task<bool> RegisterAsync(User user, ShopDb db)
-    {
-        if (await db.IsRegisteredAsync(user.Email))
-            return false;
-
-        db.Add(new User(0, user.Email));
-        await db.SaveChangesAsync();
-        return true;
     }
 
     private static async Task<bool> RegisterAndSubscribeAsync(User user, ShopDb db)

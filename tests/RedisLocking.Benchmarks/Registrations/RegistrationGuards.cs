@@ -12,6 +12,12 @@ internal static class RegistrationGuards
     public static IReadOnlyList<RegistrationGuard> Registration { get; } =
         [LockedWithFence, Locked, AdvisoryLock, AdvisoryLockWithoutSavepoint, DistributedLock, UniqueIndex, None];
 
+    public static IReadOnlyList<RegistrationGuard> Duplicates { get; } =
+        [LockedWithFence, Locked, AdvisoryLock, AdvisoryLockWithoutSavepoint, DistributedLock, UniqueIndex, InsertOnConflict];
+
+    public static IReadOnlyList<RegistrationGuard> Purchases { get; } =
+        [LockedWithFence, Locked, AdvisoryLock, AdvisoryLockWithoutSavepoint, DistributedLock, RowLock];
+
     public static IReadOnlyList<RegistrationGuard> Idempotency { get; } = [IdempotentWithFence, Idempotent, FenceOnly];
 
     public static IReadOnlyList<RegistrationGuard> GetLocks(DatabaseKind database) => database == DatabaseKind.PostgreSql ? PostgreSqlLocks : RedisLocks;
@@ -23,6 +29,8 @@ internal static class RegistrationGuards
         AdvisoryLock => "advisory lock",
         AdvisoryLockWithoutSavepoint => "advisory lock, no savepoint",
         UniqueIndex => "unique index",
+        InsertOnConflict => "unique index, ON CONFLICT",
+        RowLock => "FOR UPDATE, no savepoint",
         DistributedLock => DistributedLockParticipant.Title,
         IdempotentWithFence => "[Idempotent], AddFence",
         Idempotent => "[Idempotent]",

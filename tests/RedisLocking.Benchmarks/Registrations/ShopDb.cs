@@ -8,6 +8,8 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(optio
 
     public DbSet<Subscription> Subscriptions => Set<Subscription>();
 
+    public DbSet<Product> Products => Set<Product>();
+
     public Task<bool> IsRegisteredAsync(string email, CancellationToken cancellationToken = default) =>
         Users.AnyAsync(user => user.Email == email, cancellationToken);
 }
@@ -17,3 +19,10 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(optio
 internal sealed record User(int Id, string Email);
 
 internal sealed record Subscription(int Id, string Email, string Topic);
+
+internal sealed class Product
+{
+    public int Id { get; set; }
+
+    public int Sold { get; set; }
+}

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using RedisLocking.Benchmarks.Carts;
 using RedisLocking.Benchmarks.Participants;
+using RedisLocking.Benchmarks.Registrations;
 
 namespace RedisLocking.Benchmarks.Workers;
 
@@ -13,6 +14,8 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(ReleaseRequest), "release")]
 [JsonDerivedType(typeof(PingRequest), "ping")]
 [JsonDerivedType(typeof(CompilationTimeRequest), "compilation-time")]
+[JsonDerivedType(typeof(CpuTimeRequest), "cpu-time")]
+[JsonDerivedType(typeof(StartInstanceRequest), "start-instance")]
 [JsonDerivedType(typeof(ContendRequest), "contend")]
 [JsonDerivedType(typeof(ArrivalsRequest), "arrivals")]
 [JsonDerivedType(typeof(StartShopRequest), "start-shop")]
@@ -35,6 +38,7 @@ internal abstract record WorkerRequest;
 [JsonDerivedType(typeof(ReleasedReply), "released")]
 [JsonDerivedType(typeof(PingReply), "pong")]
 [JsonDerivedType(typeof(NumberReply), "number")]
+[JsonDerivedType(typeof(InstanceReply), "instance")]
 [JsonDerivedType(typeof(ContendReply), "contended")]
 [JsonDerivedType(typeof(ArrivalsReply), "arrived")]
 [JsonDerivedType(typeof(CartsReply), "ordered")]
@@ -56,6 +60,15 @@ internal sealed record FailedReply(string Exception) : WorkerReply;
 /// <param name="KeyPrefix">The prefix of all keys.</param>
 /// <param name="Quorum">The servers for a quorum provider, or null to use the endpoint.</param>
 internal sealed record ConnectRequest(string Endpoint, string KeyPrefix, IReadOnlyList<string>? Quorum = null) : WorkerRequest;
+
+/// <summary>Returns the CPU time of the process in microseconds.</summary>
+internal sealed record CpuTimeRequest : WorkerRequest;
+
+/// <summary>Starts a <see cref="RegistrationApp"/> on PostgreSQL, which runs until the next <see cref="ConnectRequest"/>.</summary>
+internal sealed record StartInstanceRequest(RegistrationGuard Guard, string ConnectionString) : WorkerRequest;
+
+/// <summary>Reports the address of a started instance.</summary>
+internal sealed record InstanceReply(Uri Address) : WorkerReply;
 
 /// <summary>Waits for a lock and holds it until a <see cref="ReleaseRequest"/> arrives.</summary>
 /// <param name="Name">The lock name.</param>

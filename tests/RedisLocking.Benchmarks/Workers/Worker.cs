@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Runtime;
+using Microsoft.EntityFrameworkCore;
 using RedisLocking.Benchmarks.Baselines;
 using RedisLocking.Benchmarks.Carts;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Participants;
+using RedisLocking.Benchmarks.Registrations;
 
 namespace RedisLocking.Benchmarks.Workers;
 
@@ -14,6 +16,7 @@ internal sealed class Worker : IAsyncDisposable
 
     private readonly WatchWork _watch = new();
     private readonly Dictionary<CartSetup, CartShop> _shops = [];
+    private readonly List<RegistrationApp> _instances = [];
     private RedisClient? _redis;
     private ILockProvider? _locks;
     private RawLock? _raw;
@@ -31,6 +34,8 @@ internal sealed class Worker : IAsyncDisposable
         ReleaseRequest release => ReleaseAsync(release.After, cancellationToken),
         PingRequest ping => PingAsync(ping.After, cancellationToken),
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
+        CpuTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(Environment.CpuUsage.TotalTime.TotalMicroseconds)),
+        StartInstanceRequest start => StartInstanceAsync(start),
         ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
         ArrivalsRequest arrivals => new ArrivalsWork(_participants!.Get(arrivals.Participant), arrivals).RunAsync(cancellationToken),
         StartShopRequest start => StartShopAsync(start.Setup),
@@ -61,6 +66,9 @@ internal sealed class Worker : IAsyncDisposable
         foreach (var shop in _shops.Values)
             await shop.DisposeAsync();
         _shops.Clear();
+        foreach (var instance in _instances)
+            await instance.DisposeAsync();
+        _instances.Clear();
         if (_participants is not null)
             await _participants.DisposeAsync();
         if (_locks is IAsyncDisposable locks)
@@ -85,6 +93,13 @@ internal sealed class Worker : IAsyncDisposable
         if (!_shops.ContainsKey(setup))
             _shops[setup] = await CartShop.StartAsync(Redis, _keyPrefix, setup);
         return new DoneReply();
+    }
+
+    private async Task<WorkerReply> StartInstanceAsync(StartInstanceRequest request)
+    {
+        var instance = await RegistrationApp.StartAsync(request.Guard, options => options.UseNpgsql(request.ConnectionString), Redis, _keyPrefix);
+        _instances.Add(instance);
+        return new InstanceReply(instance.Address);
     }
 
     // Only this request counts timers, because a provider with an injected clock doesn't use its timer thread.
