@@ -13,6 +13,7 @@ internal static class Rounds
 
     // The runtime optimizes only after 100 ms without new code, so a shorter sample could end the warm-up too early.
     private static readonly TimeSpan MinSampleTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan JitPollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs one turn per round, and returns the results by candidate and round.</summary>
@@ -54,6 +55,8 @@ internal static class Rounds
             {
                 if (await IsWarmAfterTurnsAsync(run, candidate))
                     cold.Remove(candidate);
+                else
+                    await WaitForIdleJitAsync(run, clock);
             }
         }
         while (cold.Count > 0 && clock.IsRunning);
@@ -76,6 +79,19 @@ internal static class Rounds
 
         var compilationTime = await run.ReadCompilationTimeAsync() - compilationTimeBefore;
         return compilationTime < Stopwatch.GetElapsedTime(startedAt) * MaxJitFraction;
+    }
+
+    // During a turn, the JIT compiler's background thread competes with the load for the cores. It empties its queue sooner in a pause.
+    private static async Task WaitForIdleJitAsync(BenchmarkRun run, TurnClock clock)
+    {
+        while (clock.IsRunning)
+        {
+            var compilationTimeBefore = await run.ReadCompilationTimeAsync();
+            await Task.Delay(JitPollInterval, run.Stop);
+            var compilationTime = await run.ReadCompilationTimeAsync() - compilationTimeBefore;
+            if (compilationTime < JitPollInterval * MaxJitFraction)
+                return;
+        }
     }
 
     private static Task<T> TakeTurnAsync<T>(Func<Task<T>> candidate, CancellationToken stop)

@@ -13,7 +13,7 @@ internal sealed class ConflictScenario : IScenario
     // The buyers of one instance fill the small pool, but not Npgsql's default pool.
     private const int SmallPool = 20, DefaultPool = 100;
 
-    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(120);
 
     private static readonly ConflictCase[] Cases =
     [

@@ -7,7 +7,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Measures the README's registration from the HTTP request to the database, with and without the fence, and with other kinds of lock.</summary>
 internal sealed class RegistrationScenario(string name, string summary, TimeSpan estimatedDuration, RegistrationCase[] cases) : IScenario
 {
-    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(120);
 
     private static readonly int[] DefaultCallers = [1, 32];
 
