@@ -37,7 +37,8 @@ public abstract class RetryTest(Databases databases, Provider provider) : ShopTe
 
     /// <summary>Sends a request, and retries it with a purchase, optionally on another application.</summary>
     /// <returns>The status code of the retry, and the number of purchases that each request has committed.</returns>
-    private protected async Task<(int? Status, int ByFirst, int ByRetry)> SendAndRetryAsync(RetryApp app, string route, RequestWork first, RetryApp? next = null)
+    private protected async Task<(int? Status, int ByFirst, int ByRetry)> SendAndRetryAsync(
+        RetryApp app, string route, RequestWork first, RetryApp? next = null)
     {
         var key = Guid.NewGuid();
         var initialStock = await ReadStockAsync();

@@ -70,7 +70,9 @@ public abstract class RetryTableTests(Database database) : DedicatedRedisTestBas
     private static Attempt[] CreateAttempts(string[] routes, string row) => [.. routes.Select(route => new Attempt(row, route, Guid.NewGuid()))];
 
     private async Task<string[]> CreateSettingsAsync(bool storesResponses) =>
-        [$"--ConnectionStrings:Redis={Server.Endpoint}", $"--Database={database}", $"--Orders={await StartDatabaseAsync()}", $"--StoreAnswers={storesResponses}"];
+    [
+        $"--ConnectionStrings:Redis={Server.Endpoint}", $"--Database={database}", $"--Orders={await StartDatabaseAsync()}", $"--StoreAnswers={storesResponses}",
+    ];
 
     private async Task<List<(string Row, string Route, string Result)>> RunCellsAsync(string[] routes, string[] settings)
     {
