@@ -238,5 +238,6 @@ public sealed class PostgreSqlCommitMarkTests(Databases databases) : CommitMarkT
 [Tier.System]
 public sealed class MySqlConnectorCommitMarkTests(Databases databases) : CommitMarkTests(databases, Provider.MySqlConnector);
 
+[Trait("Category", "Databases")]
 [Tier.System]
 public sealed class MySqlDataCommitMarkTests(Databases databases) : CommitMarkTests(databases, Provider.MySqlData);
