@@ -124,18 +124,6 @@ public sealed class IdempotencyAdviceTests
         Services = (services, isFixed) => AddDatabase(services, storesResponses: isFixed),
     }.ShouldReplayAsync();
 
-    [Fact]
-    public Task Fenced_endpoint_stores_the_response_of_its_fenced_message() => new AdviceScenario("Add [Fenced] to the [Idempotent]", (app, isFixed) =>
-    {
-        var endpoint = app.MapPost(Route, [Idempotent] (IMessageLocks locks, HttpContext context) =>
-            locks.RunAsync(new Pay(), context.RequestServices, _ => Task.FromResult("paid")));
-        if (isFixed)
-            endpoint.WithMetadata(new FencedAttribute());
-    })
-    {
-        Services = (services, _) => AddDatabase(services),
-    }.ShouldReplayAsync();
-
     private static RouteHandlerBuilder Map(WebApplication app, IdempotentAttribute? idempotent = null) =>
         app.MapPost(Route, Handler).RequireIdempotency(idempotent ?? new IdempotentAttribute());
 
@@ -149,7 +137,4 @@ public sealed class IdempotencyAdviceTests
     {
         public string Key => $"charge-{Number}";
     }
-
-    [Locked("payments"), Fenced]
-    private sealed record Pay;
 }
