@@ -27,8 +27,7 @@ public sealed partial class LinkTests
     [Fact]
     public void Documentation_index_links_to_every_page()
     {
-        // docs/redis.md only points to another page.
-        var pages = RepositoryFiles.Find("docs", "*.md").Except([DocumentationIndex, "docs/redis.md"]);
+        var pages = RepositoryFiles.Find("docs", "*.md").Except([DocumentationIndex]);
 
         pages.Except(GetLinkedFiles(DocumentationIndex)).ShouldBeEmpty();
     }
@@ -37,10 +36,8 @@ public sealed partial class LinkTests
     public void Contributor_indexes_link_to_every_contributor_page() =>
         ContributorPages.Except(GetLinkedFiles("CONTRIBUTING.md")).Except(GetLinkedFiles("docs/contributing/architecture.md")).ShouldBeEmpty();
 
-    [Theory]
-    [InlineData("docs/analyzers.md")]
-    [InlineData("docs/redis.md")]
-    public void Page_that_released_analyzers_or_error_messages_refer_to_still_exists(string page) => Documents.ShouldContain(page);
+    [Fact]
+    public void Page_that_released_analyzers_refer_to_still_exists() => Documents.ShouldContain("docs/analyzers.md");
 
     [Theory]
     [InlineData("[a](b.md)")]
