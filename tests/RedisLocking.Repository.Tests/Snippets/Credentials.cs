@@ -20,7 +20,6 @@ internal static class Credentials
         builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;
-            client.Protocol = RedisProtocol.Resp3;
             return Task.CompletedTask;
         });
         #endregion
@@ -34,7 +33,6 @@ internal static class Credentials
             options.ConfigureClient = (client, _) =>
             {
                 client.Defaults = aspire.CurrentValue.Defaults;
-                client.Protocol = RedisProtocol.Resp3;
                 return Task.CompletedTask;
             });
         #endregion
