@@ -20,7 +20,7 @@ internal static class Mistakes
 
         #region rl0002-wrong
         app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{route:orderId}");   // write {route:id}
-        app.MapPost("/users", (NewUser user) => RegisterAsync(user)).RequireLock("register:{userName}");   // write {body:userName}
+        app.MapPost("/users", (NewUser user) => RegisterAsync(user)).RequireLock("register:{userName|trim|lower}");   // write {body:userName|trim|lower}
         #endregion
 
         #region rl0006-wrong
