@@ -1,14 +1,13 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
 #pragma warning disable CA1822 // An action is an instance method.
 
-/// <summary>Contains the snippets for docs/web/endpoints.md.</summary>
+/// <summary>Contains the snippets for docs/web/endpoints.md and its details page.</summary>
 internal static class Endpoints
 {
     public static void OnAQuorum(WebApplicationBuilder builder)
@@ -55,16 +54,6 @@ internal static class Endpoints
         [HttpGet]
         [DisableLocking]
         public IActionResult Get(int id) => Ok(id);
-    }
-    #endregion
-
-    #region aspnetcore-page
-    [Locked("edit:{id}", Methods = ["POST"])]   // GET requests aren't locked.
-    public sealed class EditModel : PageModel
-    {
-        public void OnGet(string id) => ViewData["id"] = id;
-
-        public IActionResult OnPost(string id, [FromServices] ILockLease lease) => RedirectToPage(new { id });
     }
     #endregion
 }

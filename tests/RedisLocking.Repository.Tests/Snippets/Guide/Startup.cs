@@ -77,19 +77,6 @@ internal static class Startup
         }
     }
 
-    public static async Task WriteErrorResponseAsync(HttpContext context, Exception exception)
-    {
-        #region guide-exceptions
-        if (exception.ToLockProblem(context) is { } problem)
-        {
-            await Results.Problem(problem).ExecuteAsync(context);
-            return;
-        }
-        #endregion
-
-        context.Response.StatusCode = StatusCodes.Status500InternalServerError;
-    }
-
     public static void Map(WebApplication app)
     {
         #region guide-endpoint-wait
