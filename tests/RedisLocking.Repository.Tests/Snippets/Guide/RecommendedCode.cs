@@ -59,13 +59,6 @@ internal static class RecommendedCode
         #endregion
     }
 
-    public static async Task CheckAsync(ILockProvider locks, CancellationToken ct)
-    {
-        #region guide-look-right
-        await locks.Mutex("import").TryRunAsync((lease, stop) => ImportAsync(stop), ct);
-        #endregion
-    }
-
     #region guide-nested-right
     [Locked("order:{OrderId}", ShareHeld = true)]
     public sealed record Invoice(int OrderId) : IRequest;
