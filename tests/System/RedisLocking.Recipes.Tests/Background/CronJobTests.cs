@@ -64,7 +64,6 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
         void AddJob(WebApplicationBuilder builder) => builder.Services.AddCronJob<Billing>("billing", "* * * * * *", job => job.IsFenced = isFenced);
     }
 
-    #region job-fence
     public sealed class Billing(ShopDb db) : ICronJob
     {
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
@@ -76,5 +75,4 @@ public sealed class CronJobTests(RedisServerFixture redis) : RecipeTest(redis)
             await db.SaveChangesAsync(cancellationToken);
         }
     }
-    #endregion
 }
