@@ -51,14 +51,6 @@ internal static class RecommendedCode
         #endregion
     }
 
-    public static async Task WorkAsync(ILockProvider locks)
-    {
-        #region guide-lost-right
-        await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.FromSeconds(5));
-        await ImportAsync(lease.Lost);
-        #endregion
-    }
-
     #region guide-nested-right
     [Locked("order:{OrderId}", ShareHeld = true)]
     public sealed record Invoice(int OrderId) : IRequest;
