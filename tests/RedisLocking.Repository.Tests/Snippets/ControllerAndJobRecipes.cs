@@ -29,15 +29,5 @@ internal static class ControllerAndJobRecipes
         #endregion
     }
 
-    public static async Task ShowJobAsync(ILockProvider locks, ILockAdministration administration, CancellationToken ct)
-    {
-        #region question-job-status
-        var status = await locks.Job("report").GetStatusAsync(ct);
-        Console.WriteLine($"Latest occurrence: {status.LastStarted}, attempts: {status.Attempts}, last success: {status.LastSuccess}");
-        if (await administration.FindAsync("report", ct) is { Holders: [var holder, ..] })
-            Console.WriteLine($"Running on {holder.Machine}, in process {holder.ProcessId}");
-        #endregion
-    }
-
     private static Task MaintainAsync(CancellationToken ct) => ImportAsync(ct);
 }

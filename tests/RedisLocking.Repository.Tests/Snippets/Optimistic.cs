@@ -20,14 +20,6 @@ internal static class Optimistic
         return visits;
     }
 
-    public static async Task<int> SumAsync(IVersionedStore store, CancellationToken ct)
-    {
-        #region optimistic-many
-        var balances = await store.RunAsync(async tx => await tx.GetManyAsync<int>(["{bank}:ann", "{bank}:bob"]), StmIsolation.Serializable, ct);
-        #endregion
-        return balances.Sum();
-    }
-
     public static async Task DecideAsync(IVersionedStore store, CancellationToken ct)
     {
         #region optimistic-txn

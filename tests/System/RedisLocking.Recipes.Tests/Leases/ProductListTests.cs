@@ -21,10 +21,8 @@ public sealed class ProductListTests(RedisServerFixture redis) : RecipeTest(redi
 
     private static async Task HandleAsync(int[] productIds, ILockProvider locks, ShopDb db)
     {
-        #region all-of-distinct
         var names = productIds.Select(id => LockName.Format($"product:{id}")).Distinct().ToArray();
         await using var lease = await locks.AllOf(names).AcquireAsync(TimeSpan.FromSeconds(5));
-        #endregion
 
         await lease.RunWithFenceAsync(() => db.CreditAsync(1));
     }
