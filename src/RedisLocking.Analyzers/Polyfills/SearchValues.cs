@@ -1,6 +1,6 @@
 namespace System.Buffers;
 
-/// <summary>Provides an unoptimized replacement for the framework's <c>SearchValues</c> on netstandard2.0.</summary>
+/// <summary>Provides an unoptimized replacement for the framework's <c>SearchValues</c>, which netstandard2.0 and the Polyfill package lack.</summary>
 internal sealed class SearchValues<T>(T[] values)
 {
     public T[] Values => values;
