@@ -59,6 +59,19 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
         files.ShouldContain("docs/analyzers.md");
     }
 
+    // The source of Polyfill is compiled into the analyzers, and its license requires the notice in every copy.
+    [Fact]
+    public async Task Abstractions_package_contains_the_license_of_Polyfill()
+    {
+        await using var package = clone.Open("RedisLocking.Abstractions");
+        using var reader = new StreamReader(await package.GetEntry("THIRD-PARTY-NOTICES.txt").ShouldNotBeNull().OpenAsync());
+        var notices = await reader.ReadToEndAsync();
+
+        notices.ShouldContain("==== Polyfill");
+        notices.ShouldContain("Copyright (c) Simon Cropp");
+        notices.ShouldContain("Permission is hereby granted");
+    }
+
     // A build prints each diagnostic twice: when it occurs, and in the summary.
     private static IEnumerable<string> GetDiagnostics(string output) =>
         output.Split('\n')
