@@ -1,7 +1,6 @@
 using DocumentEditor.Documents;
 using DocumentEditor.Editing;
 using DocumentEditor.SignIn;
-using Samples.Storage;
 
 namespace DocumentEditor;
 
@@ -12,8 +11,8 @@ public static class EditorServices
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        var keySpace = new KeySpace(builder.Configuration["KeySpace"]);
-        builder.AddRedisLocks(configure: options => options.KeyPrefix = keySpace.AddPrefix("locks"));
+        var keySpace = builder.Configuration["KeySpace"];
+        builder.AddRedisLocks(configure: options => options.KeyPrefix = string.IsNullOrEmpty(keySpace) ? "locks" : $"{keySpace}:locks");
         if (string.IsNullOrEmpty(builder.Configuration.GetConnectionString("Redis")))
             services.AddInMemoryLocking();
 
