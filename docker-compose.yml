@@ -70,7 +70,7 @@ services:
       context: .
       dockerfile: samples/Dockerfile
       args:
-        SAMPLE: PointsService
+        SAMPLE: UserRegistration/PointsService
     environment:
       ConnectionStrings__Redis: redis:6379
     depends_on:

@@ -1,5 +1,6 @@
 # Builds the image of a sample. Run this command from the repository root:
 #   docker build --file samples/Dockerfile --build-arg SAMPLE=UserRegistration .
+# SAMPLE is the project's folder, relative to samples. The last segment of that path is the name of the assembly.
 FROM mcr.microsoft.com/dotnet/sdk:11.0-alpine AS build
 ARG SAMPLE
 WORKDIR /repository
@@ -17,4 +18,4 @@ WORKDIR /application
 COPY --from=build /application .
 USER $APP_UID
 EXPOSE 8080
-ENTRYPOINT ["sh", "-c", "exec dotnet $SAMPLE.dll"]
+ENTRYPOINT ["sh", "-c", "exec dotnet ${SAMPLE##*/}.dll"]

@@ -1,7 +1,7 @@
 using RedisLocking;
-using Samples.Storage;
 using UserRegistration.Demonstration;
 using UserRegistration.Points;
+using UserRegistration.Storage;
 using UserRegistration.Users;
 
 namespace UserRegistration;

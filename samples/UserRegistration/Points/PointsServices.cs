@@ -1,4 +1,4 @@
-using Samples.Storage;
+using UserRegistration.Storage;
 
 namespace UserRegistration.Points;
 

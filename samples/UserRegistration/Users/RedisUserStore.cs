@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 using RedisLocking;
-using Samples.Storage;
 using StackExchange.Redis;
 using UserRegistration.Demonstration;
 using UserRegistration.Points;
+using UserRegistration.Storage;
 
 namespace UserRegistration.Users;
 

@@ -120,7 +120,12 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     private static Dictionary<string, string> ReadSettings(string name, Type program)
     {
         var service = File.Services[name];
-        service.Build.ShouldNotBeNull().Args["SAMPLE"].ShouldBe(program.Assembly.GetName().Name);
+        var projectFolder = service.Build.ShouldNotBeNull().Args["SAMPLE"];
+        var assemblyName = program.Assembly.GetName().Name;
+
+        // The Dockerfile publishes this folder, and starts the assembly that has the folder's name.
+        Path.GetFileName(projectFolder).ShouldBe(assemblyName);
+        Path.Exists(Path.Combine(RepositoryRoot.Path, "samples", projectFolder, $"{assemblyName}.csproj")).ShouldBeTrue();
         return service.Environment.ToDictionary(variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), variable => variable.Value);
     }
 

@@ -11,4 +11,4 @@ restore() {
 
 restore src/RedisLocking.Server --use-current-runtime -p:PublishReadyToRun=true
 if is_among upgrade "$@"; then restore "${results:?}/released-source/src/RedisLocking.Server" --use-current-runtime -p:PublishReadyToRun=true; fi
-if is_among compose "$@"; then restore samples/UserRegistration && restore samples/PointsService; fi
+if is_among compose "$@"; then restore samples/UserRegistration && restore samples/UserRegistration/PointsService; fi

@@ -1,5 +1,5 @@
 using PointsService;
-using Samples.Storage;
+using UserRegistration.Storage;
 
 var builder = WebApplication.CreateBuilder(args);
 var usesRedis = await builder.AddRedisIfConfiguredAsync();

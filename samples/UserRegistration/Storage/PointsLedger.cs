@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Samples.Storage;
+namespace UserRegistration.Storage;
 
 /// <summary>Stores each user's points. A grant sets the balance instead of adding to it, so it's idempotent.</summary>
 public interface IPointsLedger

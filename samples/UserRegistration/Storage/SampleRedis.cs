@@ -1,6 +1,6 @@
 using StackExchange.Redis;
 
-namespace Samples.Storage;
+namespace UserRegistration.Storage;
 
 /// <summary>
 /// Provides access to a sample's data in Redis. Every call has a timeout, so that an unresponsive server can't block a request indefinitely.

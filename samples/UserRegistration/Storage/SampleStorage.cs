@@ -1,6 +1,6 @@
 using StackExchange.Redis;
 
-namespace Samples.Storage;
+namespace UserRegistration.Storage;
 
 public static class SampleStorage
 {
