@@ -23,7 +23,6 @@ public abstract class GrowthTests(Databases databases, Provider provider)
     public static MatrixTheoryData<Flow, bool, bool> Cases => new(Enum.GetValues<Flow>(), [false, true], [false, true]);
 
     [Theory]
-    [Extended]
     [MemberData(nameof(Cases))]
     public async Task Fenced_save_of_ten_times_the_rows_allocates_at_most_twelve_times_as_much(Flow flow, bool hasConcurrencyToken, bool inserts)
     {
@@ -153,11 +152,15 @@ public abstract class GrowthTests(Databases databases, Provider provider)
     }
 }
 
-[Tier.Unit]
+// CI measures the growth once, on EF Core 11.
+#if EFCORE10
+[Extended]
+#endif
+[Tier.System, CpuIntensive]
 public sealed class SqliteGrowthTests(Databases databases) : GrowthTests(databases, Provider.Sqlite);
 
-[Tier.System]
+[Tier.System, Extended]
 public sealed class PostgreSqlGrowthTests(Databases databases) : GrowthTests(databases, Provider.PostgreSql);
 
-[Tier.System]
+[Tier.System, Extended]
 public sealed class MySqlGrowthTests(Databases databases) : GrowthTests(databases, Provider.MySqlConnector);
