@@ -27,6 +27,11 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
     [Theory]
     [InlineData("unlocked", false, false)]
     [InlineData("locked", false, false)]
+    public Task Retry_commits_again_only_if_the_first_request_has_requested_it(string route, bool storesResponses, bool hasInnerMiddleware) =>
+        VerifyRetryAfterEachFailureAsync(route, storesResponses, hasInnerMiddleware);
+
+    [Theory]
+    [Tier.System, CpuIntensive]
     [InlineData("controller", false, false)]
     [InlineData("filtered", false, false)]
     [InlineData("command", false, false)]
@@ -34,18 +39,8 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
     [InlineData("locked", false, true)]
     [InlineData("controller", false, true)]
     [InlineData("command", true, true)]
-    public async Task Retry_commits_again_only_if_the_first_request_has_requested_it(string route, bool storesResponses, bool hasInnerMiddleware)
-    {
-        var app = await StartAsync(storesResponses, hasInnerMiddleware);
-        foreach (var failure in Enum.GetValues<Failure>())
-        {
-            var withoutCommit = await SendAndRetryAsync(app, route, (context, _) => FailAsync(app, context, failure));
-            var afterCommit = await SendAndRetryAsync(app, route, (context, db) => BuyAndFailAsync(app, context, db, failure));
-
-            withoutCommit.ShouldBe((Ok, 0, 1), $"{failure}");
-            afterCommit.ShouldBe(RequestsRetry(failure) ? (Ok, 1, 1) : (Gone, 1, 0), $"{failure}");
-        }
-    }
+    public Task Retry_commits_again_only_on_request_in_other_setups(string route, bool storesResponses, bool hasInnerMiddleware) =>
+        VerifyRetryAfterEachFailureAsync(route, storesResponses, hasInnerMiddleware);
 
     [Theory]
     [InlineData("unlocked", false, Gone)]
@@ -128,6 +123,19 @@ public sealed class FailureAfterCommitTests(Databases databases) : RetryTest(dat
         warning.Message.ShouldContain("[Fenced]");
         warning.Message.ShouldContain("IAfterCommit");
         warning.Message.ShouldContain("DoNotKeepAnswer");
+    }
+
+    private async Task VerifyRetryAfterEachFailureAsync(string route, bool storesResponses, bool hasInnerMiddleware)
+    {
+        var app = await StartAsync(storesResponses, hasInnerMiddleware);
+        foreach (var failure in Enum.GetValues<Failure>())
+        {
+            var withoutCommit = await SendAndRetryAsync(app, route, (context, _) => FailAsync(app, context, failure));
+            var afterCommit = await SendAndRetryAsync(app, route, (context, db) => BuyAndFailAsync(app, context, db, failure));
+
+            withoutCommit.ShouldBe((Ok, 0, 1), $"{failure}");
+            afterCommit.ShouldBe(RequestsRetry(failure) ? (Ok, 1, 1) : (Gone, 1, 0), $"{failure}");
+        }
     }
 
     private static bool RequestsRetry(Failure failure) => failure is Failure.Returns503 or Failure.Returns409 or Failure.DiscardsAndThrows;

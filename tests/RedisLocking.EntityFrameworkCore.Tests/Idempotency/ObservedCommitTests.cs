@@ -37,6 +37,7 @@ public abstract class ObservedCommitTests(Databases databases, Provider provider
     [Theory]
     [InlineData("unlocked")]
     [InlineData("locked")]
+    [Tier.System]
     public async Task Retry_repeats_no_commit_after_a_loss_of_the_store(string route)
     {
         var app = await StartAsync();
