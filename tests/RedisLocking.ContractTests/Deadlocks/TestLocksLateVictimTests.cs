@@ -2,5 +2,5 @@ using RedisLocking.ContractTests.Providers;
 
 namespace RedisLocking.ContractTests.Deadlocks;
 
-[Tier.Unit]
+[Tier.System]
 public sealed class TestLocksLateVictimTests(TestLocksFixture fixture) : LateVictimContract<TestLocksFixture>(fixture);

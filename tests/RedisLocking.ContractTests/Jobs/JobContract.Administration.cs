@@ -25,6 +25,7 @@ public abstract partial class JobContract<TFixture>
     [InlineData(1, 1)]
     [InlineData(2, 2)]
     [InlineData(3, 3)]
+    [Tier.System]
     public async Task Random_runs_and_retries_match_the_model(int seed, int maxAttempts)
     {
         TaskStatus[] results = [TaskStatus.RanToCompletion, TaskStatus.Canceled, .. Enumerable.Repeat(TaskStatus.Faulted, 5)];
