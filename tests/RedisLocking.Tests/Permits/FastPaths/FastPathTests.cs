@@ -22,11 +22,45 @@ public sealed class FastPathTests(RedisServerFixture redis)
 
     private readonly Dictionary<string, string> _hashes = new(StringComparer.Ordinal);
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 24)];
+    public static TheoryData<int> MoreSeeds => [.. Enumerable.Range(3, 22)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public async Task Fast_paths_produce_the_replies_and_keys_of_the_general_scripts(int seed)
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Fast_paths_produce_the_replies_and_keys_of_the_general_scripts(int seed) => CompareWithGeneralScriptsAsync(seed);
+
+    [Theory]
+    [Tier.System]
+    [MemberData(nameof(MoreSeeds))]
+    public Task Fast_paths_match_the_general_scripts_for_more_seeds(int seed) => CompareWithGeneralScriptsAsync(seed);
+
+    [Theory]
+    [InlineData("s9")]
+    [InlineData("r")]
+    public async Task Lock_with_holders_and_room_is_acquired_and_released_without_the_general_scripts(string kind)
+    {
+        await using var store = new PermitStore(redis.Server);
+        string[] ids = [.. Enumerable.Range(0, 8).Select(number => PermitStore.CreateLeaseId("process", $"{number}{kind}"))];
+        await store.AcquireAsync(ids[0]);
+
+        foreach (var batch in new[] { ids[1..2], ids[2..7], ids[7..] })
+        {
+            var file = batch.Length == 1 ? "Permits/acquire-single.lua" : "Permits/acquire-batch.lua";
+            await RunAloneAsync(file, ["60000", "1", "1000", "wake:", "1", "3000"], batch);
+        }
+
+        await RunAloneAsync("Permits/release-single.lua", ["1000", "wake:"], ids[..1]);
+
+        (await store.GetHoldersAsync()).ShouldBe(ids[1..], ignoreOrder: true);
+
+        Task RunAloneAsync(string file, string[] arguments, string[] batch)
+        {
+            string[] keys = [store.CounterKey, .. batch.Select(_ => $"{store.Keys.Lock}"), .. batch.Select(_ => $"{store.Keys.Queue}")];
+            return redis.Server.CliAsync(["EVAL", ServerScript.Load(file).Text, $"{keys.Length}", .. keys, .. arguments, .. batch]);
+        }
+    }
+
+    private async Task CompareWithGeneralScriptsAsync(int seed)
     {
         await using var connection = await redis.Server.ConnectAsync();
         var history = new ScriptHistory(seed);
@@ -55,32 +89,6 @@ public sealed class FastPathTests(RedisServerFixture redis)
             var reply = await RunAsync(connection, prefix, script, call.Keys, [.. call.Arguments, now]);
             var state = await RunAsync(connection, prefix, ReadState, history.AllKeys, [now]);
             return $"{reply} {state}";
-        }
-    }
-
-    [Theory]
-    [InlineData("s9")]
-    [InlineData("r")]
-    public async Task Lock_with_holders_and_room_is_acquired_and_released_without_the_general_scripts(string kind)
-    {
-        await using var store = new PermitStore(redis.Server);
-        string[] ids = [.. Enumerable.Range(0, 8).Select(number => PermitStore.CreateLeaseId("process", $"{number}{kind}"))];
-        await store.AcquireAsync(ids[0]);
-
-        foreach (var batch in new[] { ids[1..2], ids[2..7], ids[7..] })
-        {
-            var file = batch.Length == 1 ? "Permits/acquire-single.lua" : "Permits/acquire-batch.lua";
-            await RunAloneAsync(file, ["60000", "1", "1000", "wake:", "1", "3000"], batch);
-        }
-
-        await RunAloneAsync("Permits/release-single.lua", ["1000", "wake:"], ids[..1]);
-
-        (await store.GetHoldersAsync()).ShouldBe(ids[1..], ignoreOrder: true);
-
-        Task RunAloneAsync(string file, string[] arguments, string[] batch)
-        {
-            string[] keys = [store.CounterKey, .. batch.Select(_ => $"{store.Keys.Lock}"), .. batch.Select(_ => $"{store.Keys.Queue}")];
-            return redis.Server.CliAsync(["EVAL", ServerScript.Load(file).Text, $"{keys.Length}", .. keys, .. arguments, .. batch]);
         }
     }
 
