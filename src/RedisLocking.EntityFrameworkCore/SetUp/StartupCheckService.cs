@@ -27,7 +27,7 @@ internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecyc
     {
         var stopping = _stopping.Token;
         using (ExecutionContext.SuppressFlow())
-            _tableCheck = Task.Run(() => checks.CheckFenceTablesAsync(stopping), CancellationToken.None);
+            _tableCheck = Task.Run(() => checks.CheckTablesAsync(stopping), CancellationToken.None);
         return Task.CompletedTask;
     }
 

@@ -109,7 +109,7 @@ public sealed class StartupWarningAdviceTests(Databases databases) : HostedShopT
             await StartHostAsync(services => services.AddDbContext<ShopDb>(database.Configure).AddFence<ShopDb>(configure));
 
             // Stopping the host might have canceled its background check.
-            await Scope.GetRequiredService<StartupChecks>().CheckFenceTablesAsync(CancellationToken.None);
+            await Scope.GetRequiredService<StartupChecks>().CheckTablesAsync(CancellationToken.None);
         }
     }
 

@@ -70,7 +70,7 @@ public sealed class MarkTableTests(Databases databases) : IAsyncLifetime
         await using var app = await StartAsync(isResumable ? new IdempotencyPolicy { Resumable = true } : null);
 
         (await PostAsync(app)).ShouldBe(HttpStatusCode.OK);
-        await app.Services.GetRequiredService<EntityFrameworkCore.SetUp.StartupChecks>().CheckFenceTablesAsync(CancellationToken.None);
+        await app.Services.GetRequiredService<EntityFrameworkCore.SetUp.StartupChecks>().CheckTablesAsync(CancellationToken.None);
         _log.CountEvent(LogEventIds.MissingFenceTable).ShouldBe(0);
     }
 

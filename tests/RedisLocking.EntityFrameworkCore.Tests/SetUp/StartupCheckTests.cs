@@ -295,7 +295,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         var provider = Build(services);
         var checks = provider.GetRequiredService<StartupChecks>();
         checks.CheckContexts();
-        await checks.CheckFenceTablesAsync(CancellationToken.None);
+        await checks.CheckTablesAsync(CancellationToken.None);
         return provider;
     }
 

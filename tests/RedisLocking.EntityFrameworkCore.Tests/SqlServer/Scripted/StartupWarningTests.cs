@@ -19,7 +19,7 @@ public sealed class StartupWarningTests : ScriptedTest
         if (hasFencedHandler)
             Fenced.CheckSetUp(Scope);
 
-        await Scope.GetRequiredService<StartupChecks>().CheckFenceTablesAsync(CancellationToken.None);
+        await Scope.GetRequiredService<StartupChecks>().CheckTablesAsync(CancellationToken.None);
 
         Log.CountEvent(LogEventIds.FencedWithoutReadCommittedSnapshot).ShouldBe(expectedWarnings);
     }
@@ -36,7 +36,7 @@ public sealed class StartupWarningTests : ScriptedTest
         Fenced.CheckSetUp(Scope);
 
         // The cancellation prevents the queries, because the endpoint doesn't support MARS.
-        await Scope.GetRequiredService<StartupChecks>().CheckFenceTablesAsync(new CancellationToken(canceled: true));
+        await Scope.GetRequiredService<StartupChecks>().CheckTablesAsync(new CancellationToken(canceled: true));
 
         Log.CountEvent(LogEventIds.FencedWithMultipleActiveResultSets).ShouldBe(expectedWarnings);
         Endpoint.ConnectionCount.ShouldBe(0);
@@ -48,7 +48,7 @@ public sealed class StartupWarningTests : ScriptedTest
         Start(options => options.SuppressStartupWarnings<ShopDb>(), settings: "MultipleActiveResultSets=true");
 
         Fenced.CheckSetUp(Scope);
-        await Scope.GetRequiredService<StartupChecks>().CheckFenceTablesAsync(CancellationToken.None);
+        await Scope.GetRequiredService<StartupChecks>().CheckTablesAsync(CancellationToken.None);
 
         Log.Lines.ShouldBeEmpty();
     }
