@@ -22,11 +22,11 @@ using (var scope = app.Services.CreateScope())
 
 // The API and the form acquire the same lock for an email address. If the address is missing, Identity's validation returns its usual error.
 var inTurn = new LockPolicy { Wait = TimeSpan.FromSeconds(10) };
-app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{body:email|trim|upper|hash}", inTurn);
+app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{body:email|trim|lower}", inTurn);
 
 // The second click of a double click sends the same antiforgery token, and receives the response to the first.
 app.MapRazorPages().ForRoute("/Identity/Account/Register")
-    .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
+    .RequireLock("register:{form:Input.Email|trim|lower}", inTurn)
     .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
 
 // If the cookie is older than 30 minutes, Identity loads the user before the lock. The fence reloads it, so no parallel update fails.

@@ -1,9 +1,7 @@
 using System.Reflection;
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Identity;
-using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.AspNetCore.Routing;
 
 namespace RedisLocking.Recipes.Tests.Web;
@@ -13,9 +11,8 @@ public sealed partial class FormTests(RedisServerFixture redis) : RecipeTest(red
 {
     private const string Page = "/Identity/Account/Register";
     private const string Email = "user@example.com";
+    private const string EmailLock = $"register:{Email}";
     private const string Password = "Right-1-password";
-
-    private static readonly string EmailLock = $"register:{Convert.ToHexStringLower(SHA256.HashData("USER@EXAMPLE.COM"u8))}";
 
     private readonly EphemeralDataProtectionProvider _sharedKeys = new();
 
@@ -79,13 +76,13 @@ public sealed partial class FormTests(RedisServerFixture redis) : RecipeTest(red
     {
         #region forms-razor
         app.MapRazorPages().WithStaticAssets().ForRoute("/Identity/Account/Register")
-            .RequireLock("register:{form:Input.Email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) })
+            .RequireLock("register:{form:Input.Email|trim|lower}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) })
             .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
         #endregion
 
         #region forms-api
         app.MapIdentityApi<IdentityUser>().ForRoute("/register")
-            .RequireLock("register:{body:email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) });
+            .RequireLock("register:{body:email|trim|lower}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) });
         #endregion
     }
 
@@ -139,11 +136,5 @@ public sealed partial class FormTests(RedisServerFixture redis) : RecipeTest(red
             };
             return app.PostAsync(Page, new FormUrlEncodedContent(fields), ("Cookie", Cookie));
         }
-    }
-
-    private sealed class UsersDb(DbContextOptions<UsersDb> options, WriteFaults faults) : IdentityDbContext(options)
-    {
-        public override Task<int> SaveChangesAsync(CancellationToken cancellationToken = default) =>
-            faults.SaveAsync(() => base.SaveChangesAsync(cancellationToken));
     }
 }
