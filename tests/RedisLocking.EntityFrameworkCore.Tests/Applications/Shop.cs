@@ -21,8 +21,8 @@ public static class Shop
             .AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
         builder.Services.AddMediatR(mediator =>
         {
-            // Those requests belong to other applications.
-            mediator.TypeEvaluator = type => type.Namespace != typeof(Adoption.Site).Namespace && type != typeof(Snippets.TransferHandler);
+            // Those requests belong to another application.
+            mediator.TypeEvaluator = type => type.Namespace != typeof(Adoption.Site).Namespace;
             mediator.RegisterServicesFromAssemblyContaining<Buy>().AddBehavior<Validator>();
         });
         builder.Services.AddRedisLocks().AddInMemoryLocking().AddFence<ShopDb>(options => options.StoreAnswers = true);

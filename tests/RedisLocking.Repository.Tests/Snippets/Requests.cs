@@ -19,10 +19,6 @@ internal static class Requests
         #region mediatr-policies
         services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) }));
         #endregion
-
-        #region mediatr-conflict-add
-        services.AddSingleton(typeof(ILockConflictFactory<>), typeof(FailedOnConflict<>));
-        #endregion
     }
 
     [Locked("register:{UserName|trim|lower}")]
@@ -33,14 +29,6 @@ internal static class Requests
     public sealed record Import(Uri File) : IRequest, ILockedRequest
     {
         public LockName LockName => LockName.Format($"import:{File.Host}:{File.AbsolutePath}");
-    }
-    #endregion
-
-    #region mediatr-conflict
-    public sealed class FailedOnConflict<TResponse> : ILockConflictFactory<TResponse>
-        where TResponse : IResult<TResponse>
-    {
-        public TResponse CreateResponse(LockConflictException conflict) => TResponse.Busy(conflict.RetryAfter ?? TimeSpan.FromSeconds(1));
     }
     #endregion
 
@@ -65,11 +53,6 @@ internal static class Requests
     public sealed class SaveUser(IUsers users) : IRequestPostProcessor<RegisterUser, bool>
     {
         public Task Process(RegisterUser request, bool response, CancellationToken cancellationToken) => users.SaveAsync(cancellationToken);
-    }
-
-    public interface IResult<TSelf>
-    {
-        static abstract TSelf Busy(TimeSpan retryAfter);
     }
 
     public interface IUsers

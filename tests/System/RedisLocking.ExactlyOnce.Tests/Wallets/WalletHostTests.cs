@@ -1,0 +1,39 @@
+extern alias wallet;
+
+using System.Net;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+using Program = wallet::Program;
+
+namespace RedisLocking.ExactlyOnce.Tests.Wallets;
+
+/// <summary>Runs the integration test that docs/web/mediatr-wallet.md shows.</summary>
+public sealed class WalletHostTests(PostgresServerFixture postgres) : IClassFixture<PostgresServerFixture>
+{
+    private readonly string _connectionString = $"{postgres.Server.ConnectionString};Database=wallet";
+
+    #region wallet-test
+    [Fact]
+    public async Task Transfer_returns_409_while_another_caller_holds_the_account()
+    {
+        await using var locks = new TestLocks();
+        using var otherLeader = locks.Hold("outbox");   // The application's leader service never starts.
+        await using var app = new WebApplicationFactory<Program>().WithWebHostBuilder(host => host
+            .UseSetting("ConnectionStrings:Wallet", _connectionString)
+            .ConfigureTestServices(services => services.AddTestLocking(locks)));
+        using var client = app.CreateClient().SignIn(tenant: "north", user: "ada");
+        client.DefaultRequestHeaders.Add("Idempotency-Key", "first");
+        using var otherHolder = locks.Hold("tenant:north:account:1");
+
+        using var response = await client.PostAsJsonAsync("/transfers", new { from = 1, to = 2, amount = 10 });
+
+        Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
+        Assert.NotNull(response.Headers.RetryAfter);
+        Assert.Empty(locks.Held);
+    }
+    #endregion
+}
