@@ -21,7 +21,15 @@ internal static class ClientOptions
     // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
     private static readonly CommandMap WithoutPubSub = CommandMap.Create([with(StringComparer.Ordinal), "SUBSCRIBE"], available: false);
 
-    public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.ParseOptions(connectionString));
+    public static ConfigurationOptions Parse(string connectionString)
+    {
+        var options = ConnectionString.ParseOptions(connectionString);
+
+        // On Garnet, the client would receive messages on its connection for commands. That server deadlocks if a script publishes to such a connection.
+        // ConfigureClient can enable the option, because the access token of a separate pub/sub connection isn't renewed.
+        options.SharedSubscriptionConnection = false;
+        return ApplyRequiredSettings(options);
+    }
 
     /// <summary>Sets the options that this library depends on, overriding the application's values.</summary>
     public static ConfigurationOptions ApplyRequiredSettings(ConfigurationOptions options)
@@ -30,9 +38,6 @@ internal static class ClientOptions
 
         // Connecting needs the thread pool, so it must not be deferred until a renewal needs a server.
         options.ConnectMode = ConnectMode.Eager;
-
-        // On Garnet, the client would receive messages on its connection for commands. That server deadlocks if a script publishes to such a connection.
-        options.SharedSubscriptionConnection = false;
 
         // Scripts and Sentinels publish on channels without a prefix. A client with a prefix would subscribe to other channels.
         options.ChannelPrefix = default;

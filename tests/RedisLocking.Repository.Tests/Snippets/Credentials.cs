@@ -20,6 +20,8 @@ internal static class Credentials
         builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;
+            client.Protocol = RedisProtocol.Resp3;
+            client.SharedSubscriptionConnection = true;
             return Task.CompletedTask;
         });
         #endregion
@@ -33,6 +35,8 @@ internal static class Credentials
             options.ConfigureClient = (client, _) =>
             {
                 client.Defaults = aspire.CurrentValue.Defaults;
+                client.Protocol = RedisProtocol.Resp3;
+                client.SharedSubscriptionConnection = true;
                 return Task.CompletedTask;
             });
         #endregion

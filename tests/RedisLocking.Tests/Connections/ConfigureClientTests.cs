@@ -107,6 +107,27 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             "the provider is subscribed without the prefix");
     }
 
+    // The recipe for Microsoft Entra ID depends on this, because the token of a separate pub/sub connection isn't renewed.
+    [Fact]
+    public async Task ConfigureClient_can_put_scripts_and_subscriptions_on_one_connection()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = Providers.Open(server, options => options.ConfigureClient = Clients.CreateConfigureCallback(client =>
+        {
+            client.Protocol = RedisProtocol.Resp3;
+            client.SharedSubscriptionConnection = true;
+        }));
+
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await locks.AcquireAndReleaseAsync();
+                var subscribers = (await server.GetLibraryConnectionsAsync()).Where(line => !line.Contains(" sub=0 ", StringComparison.Ordinal));
+                return subscribers.Any(line => line.Contains(" cmd=eval", StringComparison.Ordinal));
+            },
+            "a subscribed connection has run a script");
+    }
+
     [Fact]
     public async Task Client_whose_first_login_is_rejected_is_replaced_without_a_call()
     {
