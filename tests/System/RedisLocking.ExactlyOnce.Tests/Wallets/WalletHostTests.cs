@@ -1,15 +1,17 @@
 extern alias wallet;
 
 using System.Net;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Testing;
 using RedisLocking.TestSupport;
-using Program = wallet::Program;
 
 namespace RedisLocking.ExactlyOnce.Tests.Wallets;
+
+#pragma warning disable IDE0065 // Outside the namespace, the alias conflicts with the Program class of another sample.
+using Program = wallet::Program;
+#pragma warning restore IDE0065
 
 /// <summary>Runs the integration test that docs/web/mediatr-wallet.md shows.</summary>
 public sealed class WalletHostTests(PostgresServerFixture postgres) : IClassFixture<PostgresServerFixture>

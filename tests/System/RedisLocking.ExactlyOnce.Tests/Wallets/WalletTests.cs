@@ -1,14 +1,15 @@
 extern alias wallet;
 
+using System.Data.Common;
 using System.Net;
 using MediatR;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 using RedisLocking.Jobs;
 using RedisLocking.Testing;
 using RedisLocking.TestSupport;
@@ -30,7 +31,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
     private readonly SaveHook _saves = new();
     private readonly TestLocks _locks;
     private readonly IDisposable _otherLeader;
-    private readonly TcpProxy _database;
+    private readonly string _connectionString;
     private readonly WebApplicationFactory<wallet::Program> _factory = new();
     private readonly WebApplicationFactory<wallet::Program> _first;
     private readonly WebApplicationFactory<wallet::Program> _second;
@@ -39,17 +40,15 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
     {
         _locks = new TestLocks(_time);
         _otherLeader = _locks.Hold("outbox");
-        _database = TcpProxy.Start(postgres.Server.Port);
-        var connectionString = $"{postgres.Server.ConnectionString};Port={_database.Port};Database=wallet_{Guid.NewGuid():N};Maximum Pool Size={PoolSize}";
-        _first = Start(connectionString);
-        _second = Start(connectionString);
+        _connectionString = $"{postgres.Server.ConnectionString};Database=wallet_{Guid.NewGuid():N};Maximum Pool Size={PoolSize}";
+        _first = Start(_saves);
+        _second = Start(_saves);
     }
 
     public async ValueTask DisposeAsync()
     {
         await _factory.DisposeAsync();
         await _locks.DisposeAsync();
-        await _database.DisposeAsync();
         _warnings.Dispose();
     }
 
@@ -67,7 +66,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
 
         responses.Select(response => response.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.BadRequest], ignoreOrder: true);
         (await GetBalancesAsync()).ShouldBe([1400, 700]);
-        _warnings.Lines.ShouldBeEmpty();
+        GetWarnings().ShouldBeEmpty();
     }
 
     [Fact]
@@ -102,27 +101,23 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
     [Fact]
     public async Task Connection_failure_during_the_save_runs_the_handler_again_and_transfers_the_amount_once()
     {
-        var failure = _database.CutAfterNextRequestContaining("UPDATE \"Accounts\"");
+        var hasFailed = false;
+        _saves.RunBeforeNext(async db => hasFailed = await TerminateSessionAsync(db));
 
         (await SendAsync(_first, amount: 10)).StatusCode.ShouldBe(HttpStatusCode.OK);
 
-        await failure.WithTestTimeout();
+        hasFailed.ShouldBeTrue();
         (await GetBalancesAsync()).ShouldBe([1990, 110]);
     }
 
     [Fact]
     public async Task Commit_whose_reply_is_lost_is_repeated_by_neither_the_strategy_nor_the_client()
     {
-        // The terminator distinguishes the statement from READ COMMITTED.
-        Task? failure = null;
-        _saves.RunBeforeNext(() =>
-        {
-            failure = _database.CutAfterNextRequestContaining("COMMIT\0");
-            return Task.CompletedTask;
-        });
+        var commits = new LostCommitReply();
+        var failing = Start(commits);
+        commits.LoseNext();
 
-        (await SendAsync(_first, amount: 10, key: "a")).StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
-        await failure.ShouldNotBeNull().WithTestTimeout();
+        (await SendAsync(failing, amount: 10, key: "a")).StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
 
         (await SendAsync(_second, amount: 10, key: "a")).StatusCode.ShouldBe(HttpStatusCode.Gone);
         (await GetBalancesAsync()).ShouldBe([1990, 110]);
@@ -131,7 +126,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
     [Fact]
     public async Task Retry_after_a_failed_save_transfers_the_amount_once()
     {
-        _saves.RunBeforeNext(() => throw new IOException("The save failed."));
+        _saves.RunBeforeNext(_ => throw new IOException("The save failed."));
         (await SendAsync(_first, amount: 10, key: "a")).StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
 
         (await SendAsync(_second, amount: 10, key: "a")).StatusCode.ShouldBe(HttpStatusCode.OK);
@@ -164,7 +159,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
 
         (await Task.WhenAll(refunds)).Count(response => response.IsSuccessStatusCode).ShouldBe(1);
         (await GetBalancesAsync()).ShouldBe([2000, 100]);
-        _warnings.Lines.ShouldBeEmpty();
+        GetWarnings().ShouldBeEmpty();
     }
 
     [Fact]
@@ -173,7 +168,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
         var id = await GetIdAsync(SendAsync(_first, amount: 10));
         TaskCompletionSource isPaused = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource mayResume = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _saves.RunBeforeNext(() =>
+        _saves.RunBeforeNext(_ =>
         {
             isPaused.SetResult();
             return mayResume.Task;
@@ -225,7 +220,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
 
         (await GetBalancesAsync()).ShouldBe([1999, 99]);
         (await GetBalancesAsync("south")).ShouldBe([1999, 99]);
-        _warnings.Lines.ShouldBeEmpty();
+        GetWarnings().ShouldBeEmpty();
     }
 
     [Fact]
@@ -238,7 +233,7 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
         _otherLeader.Dispose();
 
         await Eventually.BecomesTrueAsync(async () => !await QueryAsync(db => db.Outbox.AnyAsync()), "the message is sent");
-        _warnings.Lines.ShouldBeEmpty();
+        GetWarnings().ShouldBeEmpty();
     }
 
     private static async Task<HttpResponseMessage> SendAsync(
@@ -263,17 +258,27 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
         return transfer.ShouldNotBeNull().Id;
     }
 
-    private WebApplicationFactory<wallet::Program> Start(string connectionString)
+    private WebApplicationFactory<wallet::Program> Start(IInterceptor interceptor)
     {
-        var app = _factory.WithWebHostBuilder(host => host.UseSetting("ConnectionStrings:Wallet", connectionString).ConfigureTestServices(services =>
+        var app = _factory.WithWebHostBuilder(host => host.UseSetting("ConnectionStrings:Wallet", _connectionString).ConfigureTestServices(services =>
         {
             services.AddTestLocking(_locks).AddSingleton<ILoggerFactory>(_warnings);
             services.ConfigureDbContext<WalletDb>(options => options
                 .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning))
-                .AddInterceptors(_saves));
+                .AddInterceptors(interceptor));
         }));
         app.StartServer();
         return app;
+    }
+
+    // At startup, each instance reports the locked requests of the other applications that this test project references.
+    private IEnumerable<string> GetWarnings() => _warnings.Lines.Where(line =>
+        !line.StartsWith("The handlers of the locked requests", StringComparison.Ordinal) || line.Contains("Wallet.", StringComparison.Ordinal));
+
+    private Task<bool> TerminateSessionAsync(DbContext victim)
+    {
+        var processId = ((NpgsqlConnection)victim.Database.GetDbConnection()).ProcessID;
+        return QueryAsync(db => db.Database.SqlQuery<bool>($"SELECT pg_terminate_backend({processId}, 60000) AS \"Value\"").SingleAsync());
     }
 
     private async Task RunJobAsync()
@@ -308,16 +313,28 @@ public sealed class WalletTests : IClassFixture<PostgresServerFixture>, IAsyncDi
 
     private sealed class SaveHook : SaveChangesInterceptor
     {
-        private Func<Task>? _beforeNext;
+        private Func<DbContext, Task>? _beforeNext;
 
-        public void RunBeforeNext(Func<Task> action) => Volatile.Write(ref _beforeNext, action);
+        public void RunBeforeNext(Func<DbContext, Task> action) => Volatile.Write(ref _beforeNext, action);
 
         public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
             DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default)
         {
             if (Interlocked.Exchange(ref _beforeNext, null) is { } action)
-                await action();
+                await action(eventData.Context!);
             return result;
         }
+    }
+
+    /// <summary>Throws the driver's transient exception after a commit has succeeded.</summary>
+    private sealed class LostCommitReply : DbTransactionInterceptor
+    {
+        private int _pending;
+
+        public void LoseNext() => Volatile.Write(ref _pending, 1);
+
+        public override Task TransactionCommittedAsync(
+            DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
+            Interlocked.Exchange(ref _pending, 0) == 0 ? Task.CompletedTask : throw new NpgsqlException("The connection is broken.", new IOException());
     }
 }

@@ -7,7 +7,7 @@ public sealed class ExternalLoginTests(RedisServerFixture redis) : RecipeTest(re
 {
     private const string Email = "user@example.com";
 
-    private static readonly UserLoginInfo Login = new("Contoso", providerKey: "42", displayName: null);
+    private static readonly UserLoginInfo Login = new("Contoso", providerKey: "42", providerDisplayName: null);
 
     [Fact]
     public async Task Concurrent_first_sign_ins_receive_the_same_user()
@@ -33,7 +33,7 @@ public sealed class ExternalLoginTests(RedisServerFixture redis) : RecipeTest(re
         var app = await StartIdentityAsync();
         (await SignInAsync(app, Login, Email)).ShouldNotBeNull();
 
-        (await SignInAsync(app, new UserLoginInfo("Fabrikam", providerKey: "7", displayName: null), Email)).ShouldBeNull();
+        (await SignInAsync(app, new UserLoginInfo("Fabrikam", providerKey: "7", providerDisplayName: null), Email)).ShouldBeNull();
     }
 
     [Fact]
