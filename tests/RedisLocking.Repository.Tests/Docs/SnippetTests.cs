@@ -17,6 +17,7 @@ public sealed class SnippetTests
             .Concat(RepositoryFiles.Find("tests/RedisLocking.SetUp.Tests/Pipelines", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.MediatR.Tests/Containers", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.MediatR.Tests/Snippets", "*.cs"))
+            .Concat(RepositoryFiles.Find("tests/System/RedisLocking.ExactlyOnce.Tests/Wallets", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/System/LayeredShop", "*.cs"))
             .Concat(RepositoryFiles.Find("samples", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Server.Tests/Clients", "*.cs"))
