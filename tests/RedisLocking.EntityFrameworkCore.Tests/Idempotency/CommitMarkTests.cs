@@ -159,6 +159,65 @@ public abstract class CommitMarkTests(Databases databases, Provider provider) : 
         }
     }
 
+    [Theory]
+    [InlineData(422, 100)]
+    [InlineData(409, 99)]
+    public async Task Paused_request_cannot_commit_after_a_rejection_of_its_retry_is_stored(int rejection, int expectedStock)
+    {
+        var app = await StartAsync();
+        int? retryStatus = null;
+
+        await app.SendAsync("unlocked", Id, _key, async (context, db) =>
+        {
+            await app.CancelAsync(context);
+            retryStatus = await SeparateAsyncFlow.RunAsync(() => app.SendAsync("unlocked", Id, _key, (_, retryDb) => ReadAndReturnAsync(retryDb, rejection)));
+            return await BuyAndSucceedAsync(context, db);
+        });
+
+        retryStatus.ShouldBe(rejection);
+        (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(expectedStock == 100 ? rejection : Gone);
+        await StockShouldBeAsync(expectedStock);
+    }
+
+    [Fact]
+    public async Task Rejection_of_a_retry_becomes_410_if_the_paused_request_commits_its_open_transaction()
+    {
+        var app = await StartAsync();
+        var hasRead = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<int?>? retry = null;
+
+        await app.SendAsync("unlocked", Id, _key, async (context, db) =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await BuyAsync(db);
+            await app.CancelAsync(context);
+            retry = SeparateAsyncFlow.RunAsync(() => app.SendAsync("unlocked", Id, _key, RejectAsync));
+            await hasRead.Task.WithTestTimeout();
+            await transaction.CommitAsync();
+            return Ok;
+        });
+
+        (await retry.ShouldNotBeNull()).ShouldBe(Gone);
+        await StockShouldBeAsync(99);
+
+        async Task<int> RejectAsync(HttpContext context, ShopDb db)
+        {
+            var status = await ReadAndReturnAsync(db, 422);
+            hasRead.SetResult();
+            return status;
+        }
+    }
+
+    [Fact]
+    public async Task Rejection_is_stored_for_the_requested_retry_of_a_request_that_has_committed()
+    {
+        var app = await StartAsync();
+        await app.SendAsync("unlocked", Id, _key, (_, db) => BuyAndReturnAsync(db, Unavailable));
+
+        (await app.SendAsync("unlocked", Id, _key, (_, db) => ReadAndReturnAsync(db, 422))).ShouldBe(422);
+        (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(422);
+    }
+
     [Fact]
     public async Task Resumable_handler_runs_again_after_a_commit_and_replays_its_success()
     {

@@ -8,6 +8,12 @@ public abstract class RetryTest(Databases databases, Provider provider) : ShopTe
     protected const int Ok = 200;
     protected const int Gone = 410;
 
+    protected static async Task<int> ReadAndReturnAsync(ShopDb db, int status)
+    {
+        (await db.Products.AnyAsync()).ShouldBeTrue();
+        return status;
+    }
+
     private protected async Task<RetryApp> StartAsync(bool storesResponses = false, bool hasInnerMiddleware = false) =>
         DisposeAfterTest(await RetryApp.StartAsync(Database.Configure, storesResponses, hasInnerMiddleware));
 

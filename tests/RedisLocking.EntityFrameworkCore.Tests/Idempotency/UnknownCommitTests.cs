@@ -38,6 +38,28 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
     }
 
     [Fact]
+    public async Task Rejection_of_a_retry_becomes_503_while_the_paused_request_can_still_commit()
+    {
+        var database = Database with { ConnectionString = $"{Database.ConnectionString};Options=-c lock_timeout=100" };
+        var app = DisposeAfterTest(await RetryApp.StartAsync(database.Configure));
+        var key = Guid.NewGuid();
+        int? retryStatus = null;
+
+        await app.SendAsync("unlocked", Id, key, async (context, db) =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await BuyAsync(db);
+            await app.CancelAsync(context);
+            retryStatus = await SeparateAsyncFlow.RunAsync(() => app.SendAsync("unlocked", Id, key, (_, retryDb) => ReadAndReturnAsync(retryDb, 422)));
+            await transaction.CommitAsync();
+            return Ok;
+        });
+
+        retryStatus.ShouldBe(503);
+        (await app.SendAsync("unlocked", Id, key, BuyAndSucceedAsync)).ShouldBe(Gone);
+    }
+
+    [Fact]
     public async Task Connection_that_fails_before_the_commit_lets_the_retry_run()
     {
         var (app, proxy) = await StartBehindProxyAsync();

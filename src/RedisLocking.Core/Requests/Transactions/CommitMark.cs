@@ -118,10 +118,34 @@ internal sealed class CommitMark(
             var read = database.FindMarkAsync(GetRowName(0), cancellationToken);
             await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var found = read.IsCompletedSuccessfully ? await read.ConfigureAwait(false) : null;
-            IsRejected |= found is not null && !(found.IsOf(Id) && found.Token.Value <= LatestOwnToken);
+            IsRejected |= found is not null && !IsOwn(found);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>
+    /// Stores a mark without a write, so that a paused request with the key can't commit later. Sets <see cref="IsRejected"/> if one has committed.
+    /// </summary>
+    /// <remarks>Other failures than a timeout are ignored, because a separate scope can't reach every tenant's database.</remarks>
+    /// <exception cref="LockUnavailableException">The paused request might have an open transaction.</exception>
+    public async Task ExcludeOtherRequestsAsync()
+    {
+        if (HasWrite(static write => write.IsCommitted || write.IsOpen))
+            return;
+
+        // With a new ID, the row replaces no mark, not even that of a paused request that has adopted the same continuation.
+        var newId = Guid.NewGuid().ToByteArray();
+        foreach (var database in databases)
+        {
+            var add = database.GetOrAddMarkAsync(GetRowName(0), token, newId, keepFor);
+            await ((Task)add).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (add.Exception?.InnerException is LockUnavailableException { InnerException: { } cause } outage && database.IsTimeout(cause))
+                throw outage;
+
+            var found = add.IsCompletedSuccessfully ? await add.ConfigureAwait(false) : null;
+            IsRejected |= found is not null && !found.IsOf(newId) && !IsOwn(found);
+        }
     }
 
     /// <summary>Returns whether a retry might have failed because it waited for the open transaction of a previous request.</summary>
@@ -148,6 +172,8 @@ internal sealed class CommitMark(
         return new MarkRow(GetRowName(index), _token, _replaceableToken);
     }
 
+    private bool IsOwn(AnswerRecord row) => row.IsOf(Id) && row.Token.Value <= LatestOwnToken;
+
     private LockName GetRowName(int index) => new(string.Create(CultureInfo.InvariantCulture, $"{key.Value}:mark-v1:{index}"));
 
     private bool HasWrite(Predicate<MarkedWrite> matches)
@@ -165,6 +191,9 @@ internal interface ICommitMarkDatabase
 {
     /// <summary>Returns the row, whose <see cref="AnswerRecord.Request"/> is a <see cref="CommitMark.Id"/>, or null if there is none.</summary>
     Task<AnswerRecord?> FindMarkAsync(LockName name, CancellationToken cancellationToken);
+
+    /// <summary>Commits the row unless it exists, and returns the stored row. Waits for an open transaction that has written it.</summary>
+    Task<AnswerRecord> GetOrAddMarkAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> id, TimeSpan keepFor);
 
     /// <summary>Returns whether a statement has failed because it waited too long.</summary>
     bool IsTimeout(Exception failure);
