@@ -16,6 +16,7 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 internal sealed class PausedHolderWatch : IDisposable
 {
     private const string InsufficientPrivilege = "42501";
+    private const int MaxLoggedNames = 10;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -86,6 +87,9 @@ internal sealed class PausedHolderWatch : IDisposable
         }
     }
 
+    // The blocking transaction can share any of the locks, such as that of a command that a job has sent.
+    private static string FormatNames(FenceEntry[] held) => string.Join("', '", held.Take(MaxLoggedNames).Select(static entry => entry.Name.Value));
+
     private async Task<bool> TerminateAsync(FenceEntry[] held)
     {
         // Create the logger first, because the context can be disposed as soon as its statement is unblocked.
@@ -99,7 +103,7 @@ internal sealed class PausedHolderWatch : IDisposable
             {
                 var holders = await HolderMarks.TerminatePausedAsync(new SqlSession(connection), _tables.FenceTable, held, ttl).ConfigureAwait(false);
                 if (holders.TerminatedSessions is { } sessions)
-                    PausedHolderLog.PausedHolderTerminated(logger, contextName, held[0].Name.Value, sessions);
+                    PausedHolderLog.PausedHolderTerminated(logger, contextName, FormatNames(held), sessions);
                 if (!holders.AreHidden)
                     return holders.Exist;
             }
@@ -109,7 +113,7 @@ internal sealed class PausedHolderWatch : IDisposable
             }
         }
 
-        PausedHolderLog.CannotTerminatePausedHolder(logger, contextName, held[0].Name.Value);
+        PausedHolderLog.CannotTerminatePausedHolder(logger, contextName, FormatNames(held));
         return false;
     }
 }

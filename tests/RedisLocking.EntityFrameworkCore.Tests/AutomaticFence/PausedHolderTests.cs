@@ -53,6 +53,18 @@ public sealed class PausedHolderTests(Databases databases) : PooledShopTest(data
     }
 
     [Fact]
+    public async Task Warning_includes_the_contested_lock_if_the_next_holder_also_has_an_outer_lock()
+    {
+        var outer = FakeLease.New() with { Ttl = Ttl };
+        await PauseAsync(NewHost(Database), Previous, Holder.Guarded);
+
+        await outer.RunWithFenceAsync(() => BuyUnderAsync(NewHost(Database), Previous.Next)).WithTestTimeout();
+
+        await Eventually.BecomesTrueAsync(() => Log.CountEvent(LogEventIds.PausedHolderTerminated) == 1, "the termination is logged");
+        Log.Lines.Single(line => line.Contains("has terminated", StringComparison.Ordinal)).ShouldContain($"'{Previous.Name}'");
+    }
+
+    [Fact]
     public async Task Next_holder_with_a_pool_of_one_connection_terminates_a_paused_holder()
     {
         await PauseAsync(NewHost(Database), Previous, Holder.HasSaved);
