@@ -69,7 +69,7 @@ internal sealed class HiddenTransactions(IRelationalConnection connection, Fence
         }
 
         // Don't append the commit if the application has a command interceptor, which might append more SQL after it.
-        var includesCommit = checker.Rows.Provider.CommitsInCommand && !checker.Interceptors.ForCommands;
+        var includesCommit = checker.Rows.Provider.CommitsInCommand && !checker.Interceptors.ForCommands && !hidden.Command.HasOutputParameter();
 
         hidden.State.DependOn(locks);
         var check = CheckTokensAsync(hidden.State, effect, steps, includesCommit, cancellationToken);
