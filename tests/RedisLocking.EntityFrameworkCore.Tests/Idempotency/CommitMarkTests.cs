@@ -79,9 +79,29 @@ public abstract class CommitMarkTests(Databases databases, Provider provider) : 
     public async Task Retry_after_a_commit_that_only_the_database_knows_receives_410_without_running()
     {
         var app = await StartAsync();
-        await app.SendAsync("unlocked", Id, _key, BuyThroughDriverAndFailAsync);
+        int? retryStatus = null;
 
-        (await app.SendAsync("unlocked", Id, _key, (_, _) => Task.FromResult(Ok))).ShouldBe(Gone);
+        await app.SendAsync("unlocked", Id, _key, async (context, db) =>
+        {
+            await BuyAsync(db);
+            await app.CancelAsync(context);
+            retryStatus = await SeparateAsyncFlow.RunAsync(() => app.SendAsync("unlocked", Id, _key, (_, _) => Task.FromResult(Ok)));
+            return Ok;
+        });
+
+        retryStatus.ShouldBe(Gone);
+    }
+
+    [Fact]
+    public async Task Failure_after_an_unconfirmed_commit_is_also_recorded_for_an_instance_that_reads_no_marks()
+    {
+        var app = await StartAsync();
+        await app.SendAsync("unlocked", Id, _key, BuyThroughDriverAndFailAsync);
+        await using (var db = Database.NewShop())
+            await db.Database.ExecuteSqlAsync($"DELETE FROM idempotent_answers");
+
+        (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(Gone);
+        await StockShouldBeAsync(99);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ namespace RedisLocking.Core.Requests.Transactions;
 internal sealed class CommitMark(
     ICommitMarkDatabase[] databases, LockName key, FencingToken token, TimeSpan keepFor, AnswerRecord? continuation, TimeProvider time)
 {
-    // The first write might be waiting for a row that the transaction of the other write has locked.
+    // The first write might be waiting for a row that the transaction of the other write has locked. A read after a failure has the same limit.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -115,13 +115,28 @@ internal sealed class CommitMark(
 
         foreach (var database in databases)
         {
-            var read = database.FindMarkAsync(GetRowName(0), cancellationToken);
-            await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var found = read.IsCompletedSuccessfully ? await read.ConfigureAwait(false) : null;
+            var found = await TryReadAsync(database, cancellationToken).ConfigureAwait(false);
             IsRejected |= found is not null && !IsOwn(found);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Returns whether the mark is committed, and reads it if the outcome of a write is unknown. If that read fails, returns false.</summary>
+    public async Task<bool> ConfirmCommitAsync()
+    {
+        if (IsCommitted || _writesWithToken == 0 || HasWrite(static write => write.IsOpen))
+            return IsCommitted;
+
+        using var timeout = new CancellationTokenSource(MaxWait, time);
+        foreach (var database in databases)
+        {
+            var found = await TryReadAsync(database, timeout.Token).ConfigureAwait(false);
+            if (found is not null && found.IsOf(Id) && found.Token.Value == _token)
+                return true;
+        }
+
+        return false;
     }
 
     /// <summary>
@@ -170,6 +185,13 @@ internal sealed class CommitMark(
         _writes[index] = write;
         _writesWithToken++;
         return new MarkRow(GetRowName(index), _token, _replaceableToken);
+    }
+
+    private async Task<AnswerRecord?> TryReadAsync(ICommitMarkDatabase database, CancellationToken cancellationToken)
+    {
+        var read = database.FindMarkAsync(GetRowName(0), cancellationToken);
+        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.IsCompletedSuccessfully ? await read.ConfigureAwait(false) : null;
     }
 
     private bool IsOwn(AnswerRecord row) => row.IsOf(Id) && row.Token.Value <= LatestOwnToken;
