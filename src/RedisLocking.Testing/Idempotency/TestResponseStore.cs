@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Idempotency;
@@ -6,8 +7,10 @@ namespace RedisLocking.Testing.Idempotency;
 /// Wraps the response store of the in-memory provider, and applies the outages and delays that the test configures for the lock of a
 /// request.
 /// </summary>
-internal sealed class TestResponseStore(TestStore store) : IAnswerStore
+internal sealed class TestResponseStore(TestStore store) : IAnswerStore, ITestResponseStore
 {
+    public string MarkSuffix { get; } = $":test-{Guid.NewGuid():N}";
+
     private IAnswerStore Inner => store.Inner.Answers;
 
     public async ValueTask<AnswerRecord> BeginAsync(

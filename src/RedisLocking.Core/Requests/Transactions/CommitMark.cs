@@ -38,6 +38,9 @@ internal sealed class CommitMark(
     /// <summary>Gets a value indicating whether a previous request with the key might have started.</summary>
     public bool IsRetry { get; init; }
 
+    /// <summary>Gets the text that separates the rows of one test from those of other tests, or null in an application.</summary>
+    public string? NameSuffix { get; init; }
+
     /// <summary>Gets a value indicating whether the endpoint's fenced transaction stores the response, and therefore needs no mark.</summary>
     public bool IsEndpointFenced { get; init; }
 
@@ -196,7 +199,7 @@ internal sealed class CommitMark(
 
     private bool IsOwn(AnswerRecord row) => row.IsOf(Id) && row.Token.Value <= LatestOwnToken;
 
-    private LockName GetRowName(int index) => new(string.Create(CultureInfo.InvariantCulture, $"{key.Value}:mark-v1:{index}"));
+    private LockName GetRowName(int index) => new(string.Create(CultureInfo.InvariantCulture, $"{key.Value}:mark-v1:{index}{NameSuffix}"));
 
     private bool HasWrite(Predicate<MarkedWrite> matches)
     {

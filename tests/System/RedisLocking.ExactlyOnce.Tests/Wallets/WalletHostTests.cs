@@ -13,7 +13,7 @@ namespace RedisLocking.ExactlyOnce.Tests.Wallets;
 using Program = wallet::Program;
 #pragma warning restore IDE0065
 
-/// <summary>Runs the integration test that docs/web/mediatr-wallet.md shows.</summary>
+/// <summary>Runs integration tests as docs/web/mediatr-wallet.md shows them. They share one database.</summary>
 public sealed class WalletHostTests(PostgresServerFixture postgres) : IClassFixture<PostgresServerFixture>
 {
     private readonly string _connectionString = $"{postgres.Server.ConnectionString};Database=wallet";
@@ -38,4 +38,20 @@ public sealed class WalletHostTests(PostgresServerFixture postgres) : IClassFixt
         Assert.Empty(locks.Held);
     }
     #endregion
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20)]
+    public async Task Tests_with_separate_locks_can_use_one_idempotency_key_on_one_database(int amount)
+    {
+        await using var app = new WebApplicationFactory<Program>().WithWebHostBuilder(host => host
+            .UseSetting("ConnectionStrings:Wallet", _connectionString)
+            .ConfigureTestServices(services => services.AddTestLocking()));
+        using var client = app.CreateClient().SignIn(tenant: "south", user: "ada");
+        client.DefaultRequestHeaders.Add("Idempotency-Key", "first");
+
+        using var response = await client.PostAsJsonAsync("/transfers", new { from = 1, to = 2, amount });
+
+        response.StatusCode.ShouldBe(HttpStatusCode.OK);
+    }
 }
