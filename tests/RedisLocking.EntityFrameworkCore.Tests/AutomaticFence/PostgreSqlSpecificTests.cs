@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -71,6 +72,19 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
 
         await StockShouldBeAsync(98);
         Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Raw_write_under_a_lock_sets_its_output_parameter()
+    {
+        var output = new NpgsqlParameter("stock", DbType.Int32) { Direction = ParameterDirection.Output };
+        var update = $"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING stock";
+        Start();
+
+        await RunLockedAsync(() => Db.Database.ExecuteSqlRawAsync(update, output));
+
+        output.Value.ShouldBe(99);
+        await StockShouldBeAsync(99);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ public abstract class RetryTest(Databases databases, Provider provider) : ShopTe
 {
     protected const int Ok = 200;
     protected const int Gone = 410;
+    protected const int Unavailable = 503;
 
     protected static async Task<int> ReadAndReturnAsync(ShopDb db, int status)
     {

@@ -194,24 +194,6 @@ public sealed class UnknownCommitTests(Databases databases) : RetryTest(database
     }
 
     [Fact]
-    public async Task Raw_write_under_a_lock_sets_its_output_parameter()
-    {
-        var output = new NpgsqlParameter("stock", DbType.Int32) { Direction = ParameterDirection.Output };
-        var update = $"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING stock";
-        var app = await StartAsync();
-
-        var status = await app.SendAsync("locked", Id, key: null, async (_, db) =>
-        {
-            await db.Database.ExecuteSqlRawAsync(update, output);
-            return Ok;
-        });
-
-        status.ShouldBe(Ok);
-        output.Value.ShouldBe(99);
-        await StockShouldBeAsync(99);
-    }
-
-    [Fact]
     public async Task Save_that_times_out_while_it_waits_for_a_row_lets_the_retry_run()
     {
         var result = await RunAndThrowAsync(await StartAsync(), "unlocked", async db =>
