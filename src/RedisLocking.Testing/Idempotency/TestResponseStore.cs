@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Testing.Leases;
 
@@ -9,16 +10,22 @@ namespace RedisLocking.Testing.Idempotency;
 /// </summary>
 internal sealed class TestResponseStore(TestStore store) : IAnswerStore, ITestResponseStore
 {
-    public string MarkSuffix { get; } = $":test-{Guid.NewGuid():N}";
+    // The database ignores the test's clock, so a mark can outlast its record. Each new record therefore uses other rows.
+    private readonly ConcurrentDictionary<LockName, Guid> _recordIds = new();
 
     private IAnswerStore Inner => store.Inner.Answers;
+
+    public string GetMarkSuffix(LockName name) => $":test-{_recordIds.GetValueOrDefault(name):N}";
 
     public async ValueTask<AnswerRecord> BeginAsync(
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         await store.SimulateCallAndRecordOutageAsync([name], token, cancellationToken).ConfigureAwait(false);
-        return await Inner.BeginAsync(name, token, request, keepFor, cancellationToken).ConfigureAwait(false);
+        var record = await Inner.BeginAsync(name, token, request, keepFor, cancellationToken).ConfigureAwait(false);
+        if (record.IsNew)
+            _recordIds[name] = Guid.NewGuid();
+        return record;
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)

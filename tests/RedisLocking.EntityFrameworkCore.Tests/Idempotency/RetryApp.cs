@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.Filters;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Idempotency;
@@ -35,7 +36,7 @@ internal sealed class RetryApp : IAsyncDisposable
     /// <summary>Starts the application. With <paramref name="hasInnerMiddleware"/>, middleware converts errors to 503 after <c>UseIdempotency</c>.</summary>
     public static async Task<RetryApp> StartAsync(
         Action<DbContextOptionsBuilder> configure, bool storesResponses = false, bool hasInnerMiddleware = false, TimeProvider? time = null,
-        bool hasFence = true)
+        bool hasFence = true, TestLocks? testLocks = null)
     {
         var log = new RecordedLog(LogLevel.Warning);
         var builder = WebApplication.CreateSlimBuilder();
@@ -51,7 +52,11 @@ internal sealed class RetryApp : IAsyncDisposable
             mediator.TypeEvaluator = type => type == typeof(CommandHandler);
             mediator.RegisterServicesFromAssemblyContaining<RetryApp>();
         });
-        builder.Services.AddRedisLocks().AddInMemoryLocking();
+        builder.Services.AddRedisLocks();
+        if (testLocks is null)
+            builder.Services.AddInMemoryLocking();
+        else
+            builder.Services.AddTestLocking(testLocks);
         if (hasFence)
             builder.Services.AddFence<ShopDb>(options => options.StoreAnswers = storesResponses);
 
