@@ -1,6 +1,9 @@
 using System.Net;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Tests.Hosting;
 
@@ -11,19 +14,21 @@ namespace RedisLocking.Server.Tests.Telemetry;
 public sealed class OtlpExportTests
 {
     private const string HttpProtobuf = "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf";
+    private const string LongTimeout = "OTEL_EXPORTER_OTLP_TIMEOUT=60000";
 
     [Fact]
     public async Task Request_span_includes_the_route_method_path_and_status()
     {
         var name = $"order-{Guid.NewGuid():N}";
         await using var receiver = await OtlpReceiver.StartAsync();
-        await using (var service = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf))
+        await using (var service = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, LongTimeout))
         {
             await service.Http.PostAsync($"/v1/locks/{name}");
 
             // The second request for the same lock is rejected.
             await service.Http.PostAsync($"/v1/locks/{name}");
             await service.Http.GetAsync("/readyz");
+            await StopAndExportAsync(service);
         }
 
         var spans = receiver.Spans.Where(span => span["url.path"] == $"/v1/locks/{name}").ToList();
@@ -46,7 +51,7 @@ public sealed class OtlpExportTests
             "Production",
             [
                 "Service:ApiKeys:0:Name=one", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=admin",
-                $"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf,
+                $"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf, LongTimeout,
             ]))
         {
             using var client = service.Http.WithApiKey(key.Key);
@@ -57,6 +62,7 @@ public sealed class OtlpExportTests
             (await client.GetAsync($"/leases/{handle}")).Status.ShouldBe(HttpStatusCode.NotFound);
             (await client.GetAsync($"/v1/locks/a?lease={handle}&key={key.Key}")).Status.ShouldBe(HttpStatusCode.OK);
             (await client.DeleteAsync($"/v1/Leases/{handle}")).Status.ShouldBe(HttpStatusCode.NoContent);
+            await StopAndExportAsync(service);
         }
 
         var paths = receiver.Spans.Where(span => span["http.route"].Contains("{lease}")).Select(span => span["url.path"]).ToList();
@@ -80,9 +86,13 @@ public sealed class OtlpExportTests
         [
             $"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT={receiver.Address}/own/{signal}",
             $"OTEL_EXPORTER_OTLP_{signal}_PROTOCOL=http/protobuf",
+            LongTimeout,
         ];
         await using (var service = await TestService.StartAsync(settings))
+        {
             await service.Http.PostAsync("/v1/locks/a");
+            await StopAndExportAsync(service);
+        }
 
         receiver.GetBodies($"/own/{signal}").ShouldNotBeEmpty();
         receiver.GetBodies($"/own/{other}").ShouldBeEmpty();
@@ -102,5 +112,13 @@ public sealed class OtlpExportTests
             .ShouldThrowAsync<OptionsValidationException>();
 
         rejected.Failures.ShouldBe([message]);
+    }
+
+    // Disposing the service also exports its telemetry, but gives up after five seconds, which a receiver in a busy test process can exceed.
+    private static async Task StopAndExportAsync(TestService service)
+    {
+        await service.StopAsync();
+        service.Services.GetService<TracerProvider>()?.ForceFlush().ShouldBeTrue();
+        service.Services.GetService<MeterProvider>()?.ForceFlush().ShouldBeTrue();
     }
 }
