@@ -29,8 +29,7 @@ public abstract class PausedRequestTests(Databases databases, Provider provider)
 
         async Task<int> InsertWithShortTimeoutAsync(HttpContext context, ShopDb db)
         {
-            db.Database.SetCommandTimeout(1);
-            (db.Database.GetDbConnection() as Microsoft.Data.Sqlite.SqliteConnection)?.DefaultTimeout = 1;
+            await ShortenTimeoutAsync(db);
             db.Add(new Product { Id = -Id });
             await db.SaveChangesAsync();
             return Ok;
@@ -84,6 +83,20 @@ public abstract class PausedRequestTests(Databases databases, Provider provider)
             hasRead.SetResult();
             return status;
         }
+    }
+
+    private async Task ShortenTimeoutAsync(ShopDb db)
+    {
+        // MySql.Data hangs when an asynchronous command times out, so the server must end the wait.
+        if (Database.Provider == Provider.MySqlData)
+        {
+            await db.Database.OpenConnectionAsync();
+            await TestDatabase.ExecuteScalarAsync(db, "SET innodb_lock_wait_timeout = 1");
+            return;
+        }
+
+        db.Database.SetCommandTimeout(1);
+        (db.Database.GetDbConnection() as Microsoft.Data.Sqlite.SqliteConnection)?.DefaultTimeout = 1;
     }
 }
 
