@@ -147,6 +147,26 @@ public abstract class CommitMarkTests(Databases databases, Provider provider) : 
         result.ShouldBe(commits ? (Gone, 1, 0) : (Ok, 0, 1));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Write_after_a_rollback_on_an_open_connection_is_not_repeated_after_a_loss_of_the_store(bool isDriverTransaction)
+    {
+        var status = await (await StartAsync()).SendAsync("unlocked", Id, _key, async (context, db) =>
+        {
+            await db.Database.OpenConnectionAsync();
+            await using (var begun = isDriverTransaction ? await db.Database.GetDbConnection().BeginTransactionAsync() : null)
+            await using (begun is null ? await db.Database.BeginTransactionAsync() : await db.Database.UseTransactionAsync(begun))
+                await BuyInBulkAsync(db);
+
+            return await BuyAndSucceedAsync(context, db);
+        });
+
+        status.ShouldBe(Ok);
+        (await (await StartAsync()).SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(Gone);
+        await StockShouldBeAsync(99);
+    }
+
     [Fact]
     public async Task Rejection_is_stored_for_the_requested_retry_of_a_request_that_has_committed()
     {

@@ -85,3 +85,7 @@ public sealed class PostgreSqlParallelMarkTests(Databases databases) : ParallelM
 
 [Tier.System]
 public sealed class MySqlConnectorParallelMarkTests(Databases databases) : ParallelMarkTests(databases, Provider.MySqlConnector);
+
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class MySqlDataParallelMarkTests(Databases databases) : ParallelMarkTests(databases, Provider.MySqlData);
