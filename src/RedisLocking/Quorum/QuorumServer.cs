@@ -67,13 +67,13 @@ internal sealed class QuorumServer
     public ReleaseRetryQueue ReleaseRetries { get; }
 
     /// <summary>
-    /// Schedules a second release if this server has an outage. The first one can then overtake the lease's vote, which might wait in a batch with
-    /// votes that are still needed. No vote is sent after its deadline.
+    /// Schedules a second release if the first one might overtake the lease's vote, because this server has an outage or another thread is still
+    /// sending that vote. No vote is sent after its deadline.
     /// </summary>
     /// <inheritdoc cref="ReleaseRetryQueue.Add"/>
-    public void RepeatReleaseDuringOutage(LockKeys keys, string leaseId, TimeSpan notBefore = default)
+    public void RepeatReleaseIfVoteIsLate(LockKeys keys, string leaseId, TimeSpan notBefore = default)
     {
-        if (!Runner.Availability.HasOutage)
+        if (!Runner.Availability.HasOutage && !Acquires.IsAboutToSend(leaseId))
             return;
 
         var voteDeadline = Runner.Clock.Now + _operationDeadline;

@@ -125,7 +125,7 @@ internal sealed class QuorumStore : ILockStore
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.ToReleasedId(leaseId)} {remaining}");
         foreach (var server in _servers)
         {
-            server.RepeatReleaseDuringOutage(keys, leaseId, end.Time);
+            server.RepeatReleaseIfVoteIsLate(keys, leaseId, end.Time);
             server.MinHolds.Send(new QuorumRequest(call, server, voteCounter, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
         }
 
@@ -223,7 +223,7 @@ internal sealed class QuorumStore : ILockStore
     {
         var voteCounter = new MajorityVote(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
         foreach (var server in _servers)
-            server.RepeatReleaseDuringOutage(call.Keys, call.Id);
+            server.RepeatReleaseIfVoteIsLate(call.Keys, call.Id);
         SendToAll(call, QuorumRequestKind.Release, voteCounter);
     }
 

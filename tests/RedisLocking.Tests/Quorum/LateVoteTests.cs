@@ -9,7 +9,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Quorum;
 
-/// <summary>Verifies that cleaning up after a failed quorum call never releases the votes of a lease that is in use.</summary>
+/// <summary>Verifies that a quorum removes the votes that arrive late, but never those of a lease that is in use.</summary>
 [Tier.System]
 public sealed class LateVoteTests
 {
@@ -73,5 +73,60 @@ public sealed class LateVoteTests
             server.Releases.Send(release);
             return release.Reply.WithTestTimeout();
         }
+    }
+
+    [Fact]
+    public async Task Vote_that_its_release_has_overtaken_is_released_again()
+    {
+        const string id = "v1/here/1/aaa/1";
+        await using var five = await FiveServers.StartAsync();
+        var redis = five.Servers[0];
+        var time = new ManualTime(DateTimeOffset.UtcNow);
+        var clock = new MonotonicClock(time);
+        var keySpace = new KeySpace("locks");
+        var keys = keySpace.ForLock("job");
+        using var metrics = new LockMetrics(factory: null);
+        using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
+        await using var connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
+        var server = new QuorumServer("one", connection, keySpace, host, TimeSpan.FromMinutes(1));
+        await ReleaseAsync();
+
+        // The other servers grant the lock, and its holder releases it, while the thread that sends this vote is paused.
+        var vote = new PausedVote(keys, id, duringPause: () => _ = ReleaseAsync());
+        server.Acquires.Send(vote);
+        (await vote.Reply.WithTestTimeout()).ShouldBePositive();
+        (await redis.CliAsync("GET", Key)).Text.ShouldBe(id);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        await server.ReleaseRetries.SendDueAsync().WithTestTimeout();
+
+        (await redis.CliAsync("GET", Key)).Text.ShouldBeNull();
+
+        Task ReleaseAsync()
+        {
+            var release = new AwaitableCall(keys, id);
+            server.RepeatReleaseIfVoteIsLate(keys, id);
+            server.Releases.Send(release);
+            return release.Reply.WithTestTimeout();
+        }
+    }
+
+    private sealed class PausedVote(LockKeys keys, string id, Action duringPause) : BatchedCall
+    {
+        private readonly TaskCompletionSource<long> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<long> Reply => _reply.Task;
+
+        public override LockKeys Keys => keys;
+
+        public override string Id => id;
+
+        public override BatchedTerms Terms => new(600_000, TokenCount: 1);
+
+        public override void OnSending(TimeSpan now) => duringPause();
+
+        public override void OnReply(long reply) => _reply.SetResult(reply);
+
+        public override void OnFailure(StoreFailure failure) => _reply.SetException(failure);
     }
 }

@@ -169,6 +169,13 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         }
     }
 
+    /// <inheritdoc cref="BatchingQueue.IsAboutToSend"/>
+    public bool IsAboutToSend(PendingCalls pending, string leaseId)
+    {
+        lock (_gate)
+            return pending.IsAboutToSend(leaseId);
+    }
+
     /// <summary>Returns a batch to the pool.</summary>
     public void Recycle(ScriptBatch batch)
     {

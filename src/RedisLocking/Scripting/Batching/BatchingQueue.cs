@@ -80,6 +80,9 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
     public TimeSpan SentAt(BatchedCall call) => call.Deadline - _timeout;
 
+    /// <summary>Determines whether a call for the lease has left the queue, but might not have reached the client yet.</summary>
+    public bool IsAboutToSend(string leaseId) => _scheduler.IsAboutToSend(_pending, leaseId);
+
     public void OnDue()
     {
         List<BatchedCall>? late = null;
@@ -184,6 +187,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         if (isMeasured)
             _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
         batch.ReplyAwaiter = _sender.SendAsync(batch, hasTimer: true).ConfigureAwait(continueOnCapturedContext: _script.RunsInBackground).GetAwaiter();
+        batch.IsAcceptedByClient = batch.IsSent;
     }
 
     /// <summary>Delivers the replies to the calls. Returns the batches that were sent because this one completed.</summary>

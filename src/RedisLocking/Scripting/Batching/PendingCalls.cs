@@ -74,6 +74,18 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         _waiting.TakeLate(now, ref late);
     }
 
+    /// <inheritdoc cref="BatchingQueue.IsAboutToSend"/>
+    public bool IsAboutToSend(string leaseId)
+    {
+        foreach (var batch in _inFlight)
+        {
+            if (!batch.IsAcceptedByClient && batch.Contains(leaseId))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Removes a delivered or abandoned batch.</summary>
     public void Remove(ScriptBatch batch) => _inFlight.Remove(batch);
 

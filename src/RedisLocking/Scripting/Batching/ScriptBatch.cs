@@ -76,6 +76,9 @@ internal sealed class ScriptBatch
     /// </summary>
     public bool IsSent { get; set; }
 
+    /// <summary>Gets or sets a value indicating whether the client has accepted the batch, so that a call that is sent later can't overtake it.</summary>
+    public bool IsAcceptedByClient { get; set; }
+
     /// <summary>Gets or sets a value indicating whether the result has arrived and is waiting for its delivery.</summary>
     public bool IsReceived { get; set; }
 
@@ -112,6 +115,8 @@ internal sealed class ScriptBatch
             return false;
         return _script.SupportsMixedTtls || call.Terms == _calls[0].Terms;
     }
+
+    public bool Contains(string leaseId) => _calls.Take(Count).Any(call => call.Id == leaseId);
 
     /// <summary>Determines whether any call of the batch is still needed.</summary>
     public bool IsNeeded() => _calls.Take(Count).Any(static call => call.IsNeeded());
@@ -242,6 +247,7 @@ internal sealed class ScriptBatch
         ReplyAwaiter = default;
         Next = null;
         IsSent = false;
+        IsAcceptedByClient = false;
         IsReceived = false;
         LostReply = null;
         _hasMixedTerms = false;
