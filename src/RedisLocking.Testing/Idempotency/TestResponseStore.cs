@@ -10,22 +10,25 @@ namespace RedisLocking.Testing.Idempotency;
 /// </summary>
 internal sealed class TestResponseStore(TestStore store) : IAnswerStore, ITestResponseStore
 {
-    // The database ignores the test's clock, so a mark can outlast its record. Each new record therefore uses other rows.
-    private readonly ConcurrentDictionary<LockName, Guid> _recordIds = new();
+    // The database ignores the test's clock, so a key gets other rows when its marks have expired by that clock.
+    private readonly ConcurrentDictionary<LockName, (Guid Id, DateTimeOffset LastUsedAt)> _marks = new();
 
     private IAnswerStore Inner => store.Inner.Answers;
 
-    public string GetMarkSuffix(LockName name) => $":test-{_recordIds.GetValueOrDefault(name):N}";
+    public string GetMarkSuffix(LockName key, TimeSpan keepFor)
+    {
+        var now = store.Time.GetUtcNow();
+        var id = _marks.TryGetValue(key, out var mark) && now - mark.LastUsedAt < keepFor ? mark.Id : Guid.NewGuid();
+        _marks[key] = (id, now);
+        return $":test-{id:N}";
+    }
 
     public async ValueTask<AnswerRecord> BeginAsync(
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         await store.SimulateCallAndRecordOutageAsync([name], token, cancellationToken).ConfigureAwait(false);
-        var record = await Inner.BeginAsync(name, token, request, keepFor, cancellationToken).ConfigureAwait(false);
-        if (record.IsNew)
-            _recordIds[name] = Guid.NewGuid();
-        return record;
+        return await Inner.BeginAsync(name, token, request, keepFor, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Idempotency;
 
-/// <summary>Tests that the commit marks in an application's tests follow the records of <see cref="TestLocks"/>.</summary>
+/// <summary>Tests that the commit marks in an application's tests follow the clock of <see cref="TestLocks"/>.</summary>
 [Tier.Unit]
 public sealed class TestLocksMarkTests(Databases databases) : RetryTest(databases, Provider.Sqlite)
 {
@@ -16,8 +16,11 @@ public sealed class TestLocksMarkTests(Databases databases) : RetryTest(database
         var app = await StartWithTestLocksAsync();
         (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(Ok);
 
-        _time.Advance(TimeSpan.FromHours(25));
+        _time.Advance(TimeSpan.FromHours(23));
+        (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(Ok);
+        await StockShouldBeAsync(99);
 
+        _time.Advance(TimeSpan.FromHours(2));
         (await app.SendAsync("unlocked", Id, _key, BuyAndSucceedAsync)).ShouldBe(Ok);
         await StockShouldBeAsync(98);
     }
