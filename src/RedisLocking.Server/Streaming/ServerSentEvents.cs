@@ -51,7 +51,7 @@ internal static class ServerSentEvents
         var moveNext = Task.FromResult(false); // A completed placeholder, so that the finally block can await it before the first read.
         try
         {
-            await response.Body.WriteAsync(": events follow\n\n"u8.ToArray(), cancellationToken);
+            await WriteAsync(response, ": events follow\n\n"u8.ToArray(), time, cancellationToken);
             using var heartbeat = new PeriodicTimer(HeartbeatInterval, time);
             var nextHeartbeat = heartbeat.WaitForNextTickAsync(cancellationToken).AsTask();
             moveNext = enumerator.MoveNextAsync().AsTask();
@@ -59,7 +59,7 @@ internal static class ServerSentEvents
             {
                 // Flush only when no event is ready, so that available events are sent together.
                 if (!moveNext.IsCompleted)
-                    await response.Body.FlushAsync(cancellationToken);
+                    await WaitForWriteAsync(response.Body.FlushAsync(CancellationToken.None), response.HttpContext, time, cancellationToken);
 
                 var completed = await Task.WhenAny(moveNext, nextHeartbeat);
                 if (completed == moveNext)
@@ -95,18 +95,30 @@ internal static class ServerSentEvents
     {
         for (var offset = 0; offset < message.Length; offset += ChunkSize)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             var chunk = message.AsMemory(offset, Math.Min(ChunkSize, message.Length - offset));
-            var write = response.Body.WriteAsync(chunk, cancellationToken).AsTask();
-
-            // If the write is still blocked after the timeout, disconnect the client, which completes the write.
-            await write.WaitAsync(WriteTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!write.IsCompleted)
-                Disconnect(response.HttpContext);
-            await write;
+            var write = response.Body.WriteAsync(chunk, CancellationToken.None).AsTask();
+            await WaitForWriteAsync(write, response.HttpContext, time, cancellationToken);
         }
     }
 
-    private static void Disconnect(HttpContext context)
+    /// <summary>Waits for a write. If it's still blocked at the timeout or at cancellation, aborts the request, which completes the write.</summary>
+    /// <remarks>The write must not receive the token. Kestrel resets the connection of a canceled write, even if that write isn't blocked.</remarks>
+    private static async Task WaitForWriteAsync(Task write, HttpContext context, TimeProvider time, CancellationToken cancellationToken)
+    {
+        await write.WaitAsync(WriteTimeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!write.IsCompleted)
+        {
+            if (cancellationToken.IsCancellationRequested)
+                context.Abort();
+            else
+                DisconnectSlowClient(context);
+        }
+
+        await write;
+    }
+
+    private static void DisconnectSlowClient(HttpContext context)
     {
         var disconnect = context.RequestServices.GetRequiredService<SlowClients>().CreateDisconnectCallback(context);
         disconnect();
