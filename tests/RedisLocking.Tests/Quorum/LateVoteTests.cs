@@ -14,6 +14,9 @@ namespace RedisLocking.Tests.Quorum;
 public sealed class LateVoteTests
 {
     private const string Key = "locks:{job}";
+    private const string LeaseId = "v1/here/1/aaa/1";
+
+    private static readonly KeySpace Locks = new("locks");
 
     [Fact]
     public async Task Each_attempt_after_a_split_vote_uses_a_new_lease_ID()
@@ -44,70 +47,83 @@ public sealed class LateVoteTests
     [Fact]
     public async Task Failed_token_request_does_not_release_any_vote()
     {
-        const string id = "v1/here/1/aaa/1";
         await using var redis = await RedisServer.StartAsync();
-        await redis.CliAsync("SET", Key, id);
+        await redis.CliAsync("SET", Key, LeaseId);
         var clock = new MonotonicClock(TimeProvider.System);
-        var keys = new KeySpace("locks");
-        using var metrics = new LockMetrics(factory: null);
-        using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
-        await using var connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
-        var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
-        await ReleaseAnotherAsync();
-        var call = new AwaitableCall(keys.ForLock("job"), id, new BatchedTerms(60_000, TokenCount: 1));
+        await using var member = new QuorumMember(redis, clock);
+        var server = member.Server;
+        await member.ReleaseAsync(Locks.ForLock("another"));
+        var call = new AwaitableCall(Locks.ForLock("job"), LeaseId, new BatchedTerms(60_000, TokenCount: 1));
         using var rejoin = new ServerRejoin([server], clock, holdOff: TimeSpan.FromMinutes(1));
         var extension = new QuorumAcquisition(call, [server, server, server], clock, isExtension: true, rejoin);
 
         // One vote arrives before the extension times out and one after it, so the extension fails without a majority.
-        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
+        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, LeaseId), reply: 1);
         extension.TimeOut();
-        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
-
-        await ReleaseAnotherAsync();
-        (await redis.CliAsync("GET", Key)).Text.ShouldBe(id);
+        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, LeaseId), reply: 1);
 
         // Releases are ordered, so all previous releases have run when the reply to this one arrives.
-        Task ReleaseAnotherAsync()
-        {
-            var release = new AwaitableCall(keys.ForLock("another"), id);
-            server.Releases.Send(release);
-            return release.Reply.WithTestTimeout();
-        }
+        await member.ReleaseAsync(Locks.ForLock("another"));
+        (await redis.CliAsync("GET", Key)).Text.ShouldBe(LeaseId);
     }
 
     [Fact]
     public async Task Vote_that_its_release_has_overtaken_is_released_again()
     {
-        const string id = "v1/here/1/aaa/1";
+        // Only a server of an initialized quorum votes without a hold-off.
         await using var five = await FiveServers.StartAsync();
         var redis = five.Servers[0];
         var time = new ManualTime(DateTimeOffset.UtcNow);
-        var clock = new MonotonicClock(time);
-        var keySpace = new KeySpace("locks");
-        var keys = keySpace.ForLock("job");
-        using var metrics = new LockMetrics(factory: null);
-        using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
-        await using var connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
-        var server = new QuorumServer("one", connection, keySpace, host, TimeSpan.FromMinutes(1));
+        var keys = Locks.ForLock("job");
+        await using var member = new QuorumMember(redis, new MonotonicClock(time));
         await ReleaseAsync();
 
         // The other servers grant the lock, and its holder releases it, while the thread that sends this vote is paused.
-        var vote = new PausedVote(keys, id, duringPause: () => _ = ReleaseAsync());
-        server.Acquires.Send(vote);
+        var vote = new PausedVote(keys, LeaseId, duringPause: () => _ = ReleaseAsync());
+        member.Server.Acquires.Send(vote);
         (await vote.Reply.WithTestTimeout()).ShouldBePositive();
-        (await redis.CliAsync("GET", Key)).Text.ShouldBe(id);
+        (await redis.CliAsync("GET", Key)).Text.ShouldBe(LeaseId);
 
         time.Advance(TimeSpan.FromMinutes(1));
-        await server.ReleaseRetries.SendDueAsync().WithTestTimeout();
+        await member.Server.ReleaseRetries.SendDueAsync().WithTestTimeout();
 
         (await redis.CliAsync("GET", Key)).Text.ShouldBeNull();
 
-        Task ReleaseAsync()
+        Task<long> ReleaseAsync()
         {
-            var release = new AwaitableCall(keys, id);
-            server.RepeatReleaseIfVoteIsLate(keys, id);
-            server.Releases.Send(release);
+            member.Server.RepeatReleaseIfVoteIsLate(keys, LeaseId);
+            return member.ReleaseAsync(keys);
+        }
+    }
+
+    /// <summary>Owns a <see cref="QuorumServer"/> that belongs to no provider, so that a test decides what it sends.</summary>
+    private sealed class QuorumMember : IAsyncDisposable
+    {
+        private readonly LockMetrics _metrics = new(factory: null);
+        private readonly LeaseHost _host;
+        private readonly RedisConnection _connection;
+
+        public QuorumMember(RedisServer redis, MonotonicClock clock)
+        {
+            _host = new LeaseHost(clock, _metrics, NullLogger.Instance);
+            _connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
+            Server = new QuorumServer("one", _connection, Locks, _host, TimeSpan.FromMinutes(1));
+        }
+
+        public QuorumServer Server { get; }
+
+        public Task<long> ReleaseAsync(LockKeys keys)
+        {
+            var release = new AwaitableCall(keys, LeaseId);
+            Server.Releases.Send(release);
             return release.Reply.WithTestTimeout();
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await _connection.DisposeAsync();
+            _host.Dispose();
+            _metrics.Dispose();
         }
     }
 
